@@ -1,16 +1,16 @@
 /** The entry point of `npm run bench`. */
 import { errorMessage } from '../api/core/errors.js';
-import { processTerminal } from '../client/cli/core/terminal.js';
+import { createProcessTerminal } from '../client/cli/core/terminal.js';
 import { createProgress } from './lib/progress.js';
-import { modelLines } from './model/report.js';
-import { parseOptions } from './options.js';
+import { formatModelReport } from './model/report.js';
+import { parseBenchOptions } from './options.js';
 import { readResults, writeResults } from './report/results.js';
-import { reportLines } from './report/text.js';
+import { formatBenchReport } from './report/text.js';
 import { runBench } from './run.js';
 import { SCENARIOS } from './scenarios/index.js';
 
-const terminal = processTerminal(process);
-const parsed = parseOptions(process.argv.slice(2), SCENARIOS);
+const terminal = createProcessTerminal(process);
+const parsed = parseBenchOptions(process.argv.slice(2), SCENARIOS);
 switch (parsed.kind) {
   case 'help':
   case 'list':
@@ -23,7 +23,7 @@ switch (parsed.kind) {
     break;
   case 'model':
     try {
-      for (const line of modelLines(await readResults(parsed.from), parsed)) terminal.out(line);
+      for (const line of formatModelReport(await readResults(parsed.from), parsed)) terminal.out(line);
     } catch (error) {
       terminal.note(errorMessage(error));
       process.exitCode = 1;
@@ -43,7 +43,7 @@ switch (parsed.kind) {
       const earlier = options.compare === undefined ? undefined : await readResults(options.compare);
       const results = await runBench(options, createProgress(process.stderr), stop.signal);
       if (options.out !== undefined) await writeResults(options.out, results);
-      const lines = reportLines(results, {
+      const lines = formatBenchReport(results, {
         style: terminal.outStyle,
         all: options.all,
         ...(earlier !== undefined && { earlier }),

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { parseOptions } from './options.js';
+import { parseBenchOptions } from './options.js';
 import { SCENARIOS } from './scenarios/index.js';
 
-const parse = (...argv: string[]) => parseOptions(argv, SCENARIOS);
+const parse = (...argv: string[]) => parseBenchOptions(argv, SCENARIOS);
 const run = (...argv: string[]) => {
   const parsed = parse(...argv);
   if (parsed.kind !== 'run') throw new Error(JSON.stringify(parsed));

@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import { errorMessage } from '../api/core/errors.js';
-import { nearNames } from '../api/core/near.js';
+import { findSimilarNames } from '../api/core/near.js';
 import type { Scenario } from './lib/bench.js';
 import type { Fleet } from './model/model.js';
 import { PEERS } from './peers/index.js';
@@ -92,15 +92,15 @@ const FLEET = {
   'database-cores': 4,
 } as const;
 
-export function parseOptions(argv: readonly string[], known: readonly Scenario[]): ParsedOptions {
+export function parseBenchOptions(argv: readonly string[], known: readonly Scenario[]): ParsedOptions {
   try {
-    return read(argv, known);
+    return parseOrThrow(argv, known);
   } catch (error) {
     return { kind: 'invalid', message: errorMessage(error) };
   }
 }
 
-function read(argv: readonly string[], known: readonly Scenario[]): ParsedOptions {
+function parseOrThrow(argv: readonly string[], known: readonly Scenario[]): ParsedOptions {
   const { values, positionals } = parseArgs({ args: [...argv], options: OPTIONS, allowPositionals: true });
   if (values.help) return { kind: 'help', text: helpText(known) };
   if (positionals[0] === 'list') return { kind: 'list', text: listText(known) };
@@ -110,7 +110,7 @@ function read(argv: readonly string[], known: readonly Scenario[]): ParsedOption
       throw new Error('model needs --from FILE, written by: npm run bench -- throughput --out FILE');
     const size = (name: keyof typeof FLEET): number => {
       const value = values[name];
-      return value === undefined ? FLEET[name] : count(`--${name}`, value);
+      return value === undefined ? FLEET[name] : parsePositiveInteger(`--${name}`, value);
     };
     const fleet = {
       clusters: size('clusters'),
@@ -125,11 +125,11 @@ function read(argv: readonly string[], known: readonly Scenario[]): ParsedOption
   if (positionals.length === 0) return { kind: 'help', text: helpText(known) };
   const peer = PEERS.find((name) => name === (values.peer ?? 'drover'));
   if (peer === undefined) throw new Error(`--peer ${values.peer}: must be one of ${PEERS.join(', ')}`);
-  const scenarios = chosen(positionals, known, peer);
+  const scenarios = selectScenarios(positionals, known, peer);
   if (values.kubeconfig !== undefined && values['data-dir'] !== undefined)
     throw new Error('--kubeconfig and --data-dir are mutually exclusive');
-  const sizes = pairs('--set', values.set, (value) => count('--set', value));
-  if (values.runs !== undefined) sizes['runs'] = count('--runs', values.runs);
+  const sizes = parsePairs('--set', values.set, (value) => parsePositiveInteger('--set', value));
+  if (values.runs !== undefined) sizes['runs'] = parsePositiveInteger('--runs', values.runs);
   for (const name of Object.keys(sizes)) {
     const have = scenarios.filter((scenario) => name in scenario.sizes);
     if (have.length > 0) continue;
@@ -143,64 +143,69 @@ function read(argv: readonly string[], known: readonly Scenario[]): ParsedOption
     options: {
       scenarios,
       peer,
-      ...given('dataDir', values['data-dir']),
-      ...given('kubeconfig', values.kubeconfig),
-      ...given('temporal', values.temporal),
+      ...optionalField('dataDir', values['data-dir']),
+      ...optionalField('kubeconfig', values.kubeconfig),
+      ...optionalField('temporal', values.temporal),
       temporalNamespace: values['temporal-namespace'] ?? 'default',
       durable: values.durable,
-      ...given('repeat', values.repeat === undefined ? undefined : count('--repeat', values.repeat)),
-      sizes,
-      ...given('out', values.out),
-      ...given('compare', values.compare),
-      all: values.all,
-      env: pairs('--env', values.env, (value) => value),
-      ...given('profile', values.profile),
-      ...given('recorderHost', values['recorder-host']),
-      ...given(
-        'recorderPort',
-        values['recorder-port'] === undefined ? undefined : count('--recorder-port', values['recorder-port']),
+      ...optionalField(
+        'repeat',
+        values.repeat === undefined ? undefined : parsePositiveInteger('--repeat', values.repeat),
       ),
-      ...given('serviceAccount', values['service-account']),
-      ...given('step', values['peer-step']),
-      ...given('stepNamespace', values['peer-step-namespace']),
-      ...given('peerVersion', values['peer-version']),
-      pids: pairs('--pid', values.pid, (value) => count('--pid', value)),
-      ...given('kill', values.kill),
-      ...given('restart', values.restart),
+      sizes,
+      ...optionalField('out', values.out),
+      ...optionalField('compare', values.compare),
+      all: values.all,
+      env: parsePairs('--env', values.env, (value) => value),
+      ...optionalField('profile', values.profile),
+      ...optionalField('recorderHost', values['recorder-host']),
+      ...optionalField(
+        'recorderPort',
+        values['recorder-port'] === undefined
+          ? undefined
+          : parsePositiveInteger('--recorder-port', values['recorder-port']),
+      ),
+      ...optionalField('serviceAccount', values['service-account']),
+      ...optionalField('step', values['peer-step']),
+      ...optionalField('stepNamespace', values['peer-step-namespace']),
+      ...optionalField('peerVersion', values['peer-version']),
+      pids: parsePairs('--pid', values.pid, (value) => parsePositiveInteger('--pid', value)),
+      ...optionalField('kill', values.kill),
+      ...optionalField('restart', values.restart),
     },
   };
 }
 
-const given = <K extends string, T>(name: K, value: T | undefined): Partial<Record<K, T>> =>
+const optionalField = <K extends string, T>(name: K, value: T | undefined): Partial<Record<K, T>> =>
   value === undefined ? {} : ({ [name]: value } as Record<K, T>);
 
-function chosen(names: readonly string[], known: readonly Scenario[], peer: PeerName): Scenario[] {
-  const fitting = known.filter((scenario) => peer === 'drover' || scenario.peers === true);
-  if (names.includes('all')) return fitting;
+function selectScenarios(names: readonly string[], known: readonly Scenario[], peer: PeerName): Scenario[] {
+  const supported = known.filter((scenario) => peer === 'drover' || scenario.peers === true);
+  if (names.includes('all')) return supported;
   const all = known.map(({ name }) => name);
   for (const name of names) {
     if (!all.includes(name)) {
-      const [near] = nearNames(name, all);
+      const [near] = findSimilarNames(name, all);
       throw new Error(
         `no scenario "${name}"${near === undefined ? '' : `; did you mean "${near}"?`} "npm run bench -- list" lists all scenarios`,
       );
     }
-    if (!fitting.some((scenario) => scenario.name === name))
+    if (!supported.some((scenario) => scenario.name === name))
       throw new Error(
-        `scenario "${name}" supports only Drover; scenarios for --peer ${peer}: ${fitting.map((s) => s.name).join(', ')}`,
+        `scenario "${name}" supports only Drover; scenarios for --peer ${peer}: ${supported.map((s) => s.name).join(', ')}`,
       );
   }
-  return fitting.filter(({ name }) => names.includes(name));
+  return supported.filter(({ name }) => names.includes(name));
 }
 
-function count(option: string, value: string): number {
+function parsePositiveInteger(option: string, value: string): number {
   const number = Number(value);
   if (!Number.isInteger(number) || number < 1)
     throw new Error(`${option} ${value}: must be a positive integer`);
   return number;
 }
 
-function pairs<T>(
+function parsePairs<T>(
   option: string,
   values: readonly string[] | undefined,
   read: (value: string) => T,

@@ -2,7 +2,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { createProgress } from './lib/progress.js';
-import { parseOptions } from './options.js';
+import { parseBenchOptions } from './options.js';
 import { runBench } from './run.js';
 import { SCENARIOS } from './scenarios/index.js';
 
@@ -15,7 +15,7 @@ afterEach(() => {
 describe('a benchmark that cannot start', () => {
   it('reports the cause and leaves no timer that keeps the process alive', async () => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
-    const parsed = parseOptions(
+    const parsed = parseBenchOptions(
       ['latency', '--peer', 'bcs', '--kubeconfig', join(tmpdir(), 'no-such-kubeconfig')],
       SCENARIOS,
     );

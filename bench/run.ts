@@ -5,17 +5,17 @@ import type { Bench, Scenario } from './lib/bench.js';
 import type { Figure } from './lib/figures.js';
 import { readMachine, readVersions, watchLoad } from './lib/machine.js';
 import type { Load, Versions } from './lib/machine.js';
-import { canMeasure } from './lib/processes.js';
-import type { Progress } from './lib/progress.js';
+import { canMeasureUsage } from './lib/processes.js';
+import type { BenchProgress } from './lib/progress.js';
 import { startRecorder } from './lib/recorder.js';
 import { openEmbedded } from './lib/embedded.js';
-import { openCluster } from './lib/system.js';
+import { openExternalSystem } from './lib/system.js';
 import type { System } from './lib/system.js';
 import type { BenchOptions } from './options.js';
-import { peerOf } from './peers/index.js';
+import { createPeer } from './peers/index.js';
 import type { Peer } from './peers/peer.js';
-import { summarize } from './report/results.js';
-import type { Results, ScenarioResult } from './report/results.js';
+import { summarizeFigures } from './report/results.js';
+import type { BenchResults, ScenarioResult } from './report/results.js';
 
 const REPETITIONS = 3;
 /** Removing a namespace with thousands of objects takes the control plane minutes. */
@@ -24,24 +24,24 @@ const REMOVAL_MS = 10 * 60_000;
 /** Measures the chosen scenarios one after another. */
 export async function runBench(
   options: BenchOptions,
-  progress: Progress,
+  progress: BenchProgress,
   signal: AbortSignal,
-): Promise<Results> {
-  const peer = peerOf(options.peer, options);
+): Promise<BenchResults> {
+  const peer = createPeer(options.peer, options);
   const scenarios: ScenarioResult[] = [];
-  const failures: Results['failures'] = [];
+  const failures: BenchResults['failures'] = [];
   const seen: { versions?: Versions } = {};
   const startedAt = new Date().toISOString();
   for (const scenario of options.scenarios) {
     signal.throwIfAborted();
-    progress.say(`${scenario.name}: ${scenario.summary}`);
+    progress.print(`${scenario.name}: ${scenario.summary}`);
     try {
       scenarios.push(await runScenario(scenario, { options, peer, progress, signal, seen }));
     } catch (error) {
       if (signal.aborted) throw error;
       const why = errorMessage(error);
       failures.push({ scenario: scenario.name, why });
-      progress.say(`  not measured: ${why}`);
+      progress.print(`  not measured: ${why}`);
     }
   }
   if (seen.versions === undefined) throw new Error(failures[0]?.why ?? 'nothing was measured');
@@ -66,16 +66,16 @@ const settingOf = ({ kubeconfig, durable, dataDir }: BenchOptions): string => {
   return `${durable ? 'durable' : 'ephemeral'}${dataDir === undefined ? '' : `, ${dataDir}`}`;
 };
 
-interface Frame {
+interface RunContext {
   options: BenchOptions;
   peer: Peer;
-  progress: Progress;
+  progress: BenchProgress;
   signal: AbortSignal;
   seen: { versions?: Versions };
 }
 
-async function runScenario(scenario: Scenario, frame: Frame): Promise<ScenarioResult> {
-  const { options, progress, signal } = frame;
+async function runScenario(scenario: Scenario, context: RunContext): Promise<ScenarioResult> {
+  const { options, progress, signal } = context;
   const sizes = Object.fromEntries(
     Object.entries(scenario.sizes).map(([name, { value }]) => [name, options.sizes[name] ?? value]),
   );
@@ -85,23 +85,23 @@ async function runScenario(scenario: Scenario, frame: Frame): Promise<ScenarioRe
   const begun = performance.now();
   const load = watchLoad();
   let busy: Load;
-  const ofTheirOwn = options.kubeconfig === undefined && options.dataDir === undefined;
+  const ownsSystem = options.kubeconfig === undefined && options.dataDir === undefined;
   let system: System | undefined;
   try {
     for (let repetition = 1; repetition <= wanted; repetition += 1) {
       signal.throwIfAborted();
-      if (wanted > 1) progress.say(`  repetition ${repetition} of ${wanted}`);
-      if (scenario.fresh === true && ofTheirOwn) {
+      if (wanted > 1) progress.print(`  repetition ${repetition} of ${wanted}`);
+      if (scenario.fresh === true && ownsSystem) {
         await system?.close();
         system = undefined;
       }
-      system ??= await open(frame);
+      system ??= await openSystem(context);
       repetitions.push(
-        await repeatOnce(scenario, frame, {
+        await runRepetition(scenario, context, {
           system,
           sizes,
           notes,
-          keep: ofTheirOwn && scenario.fresh === true,
+          keep: ownsSystem && scenario.fresh === true,
         }),
       );
     }
@@ -113,19 +113,19 @@ async function runScenario(scenario: Scenario, frame: Frame): Promise<ScenarioRe
     scenario: scenario.name,
     sizes,
     repetitions: repetitions.length,
-    figures: summarize(repetitions),
+    figures: summarizeFigures(repetitions),
     notes: [...notes],
     load: busy,
     seconds: Math.round((performance.now() - begun) / 1000),
   };
 }
 
-async function open({ options, peer, progress, seen }: Frame): Promise<System> {
+async function openSystem({ options, peer, progress, seen }: RunContext): Promise<System> {
   const { kubeconfig } = options;
   const system =
     kubeconfig === undefined
       ? await openEmbedded({ ...options, controller: peer.name === 'drover', progress })
-      : await openCluster({ ...options, kubeconfig });
+      : await openExternalSystem({ ...options, kubeconfig });
   try {
     seen.versions ??= await readVersions(system);
     const missing = await peer.missing(system.kube);
@@ -146,15 +146,19 @@ interface Repetition {
   keep: boolean;
 }
 
-async function repeatOnce(scenario: Scenario, frame: Frame, repetition: Repetition): Promise<Figure[]> {
-  const { options, peer, progress } = frame;
+async function runRepetition(
+  scenario: Scenario,
+  context: RunContext,
+  repetition: Repetition,
+): Promise<Figure[]> {
+  const { options, peer, progress } = context;
   const { system: connected, sizes, notes, keep } = repetition;
   const system: System = {
     ...connected,
     pids: async () => ({ ...(await connected.pids()), ...options.pids }),
   };
   checkNeeds(scenario, system, options);
-  if (!canMeasure) notes.add('not running on Linux: CPU and memory are not measured');
+  if (!canMeasureUsage) notes.add('not running on Linux: CPU and memory are not measured');
   else if (Object.keys(await system.pids()).length === 0)
     notes.add('no local processes are known (--pid NAME=PID): CPU and memory are not measured');
   const recorder = await startRecorder({

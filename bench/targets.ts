@@ -4,7 +4,7 @@
  */
 
 /** A bound on a figure. */
-export interface Target {
+export interface BenchTarget {
   scenario: string;
   figure: string;
   /** The required bound on the median. */
@@ -14,16 +14,16 @@ export interface Target {
   /** The minimum sizes at which the target applies. */
   sizes?: Record<string, number>;
   /**
-   * The matching figure of the `floor` scenario. If an empty run alone accounts for at least {@link EXCUSED_FROM} of
+   * The matching figure of the `floor` scenario. If an empty run alone accounts for at least {@link EXCUSED_FLOOR_SHARE} of
    * the measured figure, a miss is excused.
    */
   floor?: string;
 }
 
 /** The share of a figure from which a miss is attributed to Temporal itself. */
-export const EXCUSED_FROM = 0.85;
+export const EXCUSED_FLOOR_SHARE = 0.85;
 
-export const TARGETS: readonly Target[] = [
+export const BENCH_TARGETS: readonly BenchTarget[] = [
   { scenario: 'latency', figure: '1x1 p50', must: { atMost: 180 }, stretch: 140, floor: '1x1 p50' },
   { scenario: 'latency', figure: '3x3 p50', must: { atMost: 450 }, stretch: 380, floor: '3x3 p50' },
   {

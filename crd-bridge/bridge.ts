@@ -1,27 +1,27 @@
 import { setMaxListeners } from 'node:events';
 import type { KindDescriptor } from '../api/core/kind-descriptor.js';
 import { KINDS, kindsOfSystem } from '../api/kinds.js';
-import { nameActivities } from '../runtime/activity-log.js';
+import { createActivityLogInterceptor } from '../runtime/activity-log.js';
 import { runWorker } from '../runtime/run-worker.js';
 import { traceActivities } from '../runtime/tracing/temporal.js';
-import { traceOf } from '../workflows/core/contract-trace.js';
-import { aboutActivity, failureOf } from '../workflows/plan/contract-about.js';
+import { readTraceHeader } from '../workflows/core/contract-trace.js';
+import { activityAttributes, activityFailureReason } from '../workflows/plan/contract-about.js';
 import { createBridgeWorker } from './core/bridge-worker.js';
 import type { BridgeWorkerOptions } from './core/bridge-worker.js';
-import { createRowQueue } from './core/row-queue.js';
-import type { Row } from './core/row.js';
+import { createControllerQueue } from './core/row-queue.js';
+import type { Controller } from './core/row.js';
 import { createServices } from './core/services.js';
 import type { ServiceParts, Services } from './core/services.js';
-import { createRows } from './kinds.js';
+import { createControllers } from './kinds.js';
 import { deferWebhook } from './webhook/deferred-webhook.js';
-import { reviewsOf } from './webhook/reviews.js';
+import { createAdmissionRules } from './webhook/reviews.js';
 
 export interface BridgeOptions extends ServiceParts, Pick<BridgeWorkerOptions, 'connection'> {
   temporal: BridgeWorkerOptions['temporal'];
   /** Defaults to the kinds of all systems. */
   kinds?: readonly KindDescriptor[];
   /** Creates the controllers. Defaults to the controllers of all systems. */
-  rows?: (services: Services) => Row[];
+  controllers?: (services: Services) => Controller[];
 }
 
 /** A running bridge. */
@@ -49,45 +49,58 @@ export async function startBridge(options: BridgeOptions): Promise<Bridge> {
   const kinds = options.kinds ?? [...KINDS, ...[...new Set(config.systems)].flatMap(kindsOfSystem)];
   const { services, caches } = createServices(options, { admissionMissing: webhook.missing, kinds });
   const { gate } = services;
-  const rows = (options.rows ?? createRows)(services);
-  const lanes = rows.flatMap(({ cache, name, work }) =>
-    work === undefined ? [] : [{ work, queue: createRowQueue(name ?? cache.kind, work, services) }],
+  const controllers = (options.controllers ?? createControllers)(services);
+  const queues = controllers.flatMap(({ cache, name, reconciler }) =>
+    reconciler === undefined
+      ? []
+      : [{ work: reconciler, queue: createControllerQueue(name ?? cache.kind, reconciler, services) }],
   );
 
   const peering = services.peers.run(abort.signal);
   const running = caches.run(abort.signal);
   const synced = caches.whenSynced().then(() => {
-    for (const { work, queue } of lanes) for (const wake of work.wakes) wake.connect(queue);
+    for (const { work, queue } of queues) for (const watch of work.watches) watch.connect(queue);
   });
   const worker = await createBridgeWorker(
     {
       ...options,
       interceptors: [
-        nameActivities(aboutActivity),
-        ...traceActivities(tracing, { placeOf: traceOf, about: aboutActivity, failureOf }),
+        createActivityLogInterceptor(activityAttributes),
+        ...traceActivities(tracing, {
+          traceContextOf: readTraceHeader,
+          about: activityAttributes,
+          failureOf: activityFailureReason,
+        }),
       ],
     },
-    rows,
+    controllers,
   );
   // Wait for synced caches. Otherwise every update for an uncached object would read it from the API server.
   const done = synced.then(() => (abort.signal.aborted ? undefined : runWorker(worker)));
   done.catch(() => undefined);
   const sweeping = synced.then(() =>
-    Promise.all(rows.flatMap(({ sweeps = [] }) => sweeps.map((sweep) => sweep.run(abort.signal)))),
+    Promise.all(controllers.flatMap(({ sweeps = [] }) => sweeps.map((sweep) => sweep.run(abort.signal)))),
   );
-  const lookAtAll = (): void => {
-    for (const { work, queue } of lanes) for (const key of work.due()) queue.add(key);
+  const resyncAll = (): void => {
+    for (const { work, queue } of queues) for (const key of work.resyncKeys()) queue.add(key);
   };
-  const resync = setInterval(lookAtAll, config.resync);
+  const resync = setInterval(resyncAll, config.resync);
   const gating = synced.then(() => {
-    gate.onOpen(lookAtAll);
+    gate.onOpen(resyncAll);
     return gate.run(abort.signal);
   });
   // Reviews need synced caches too. While another controller is running, they would reject objects meant for it.
   const admitting = synced.then(async () => {
     await gate.whenOpen();
     if (abort.signal.aborted) return;
-    await webhook.start({ kube, log, kinds, rules: () => reviewsOf(rows, tracing), metrics, tracing });
+    await webhook.start({
+      kube,
+      log,
+      kinds,
+      rules: () => createAdmissionRules(controllers, tracing),
+      metrics,
+      tracing,
+    });
   });
   admitting.catch((error: unknown) => {
     log.error({ err: error }, 'cannot start the admission webhook');
@@ -113,7 +126,7 @@ export async function startBridge(options: BridgeOptions): Promise<Bridge> {
         await done.catch(() => undefined);
       }
       await Promise.all(
-        lanes.flatMap(({ queue, work }) => [queue.stop(), work.stop?.() ?? Promise.resolve()]),
+        queues.flatMap(({ queue, work }) => [queue.stop(), work.stop?.() ?? Promise.resolve()]),
       );
       await services.events.flush();
       abort.abort();

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { KubeClient } from '../kube/client.js';
-import { authorizeBy } from './codec.js';
+import { createCodecAuthorizer } from './codec.js';
 
 /** A fake API server that authenticates every token as `user` and allows every access review. */
 function server(user: object | undefined) {
@@ -11,7 +11,7 @@ function server(user: object | undefined) {
       status: object.kind === 'TokenReview' ? { authenticated: true, user } : { allowed: true },
     });
   };
-  return { reviews, authorize: authorizeBy({ create } as unknown as KubeClient) };
+  return { reviews, authorize: createCodecAuthorizer({ create } as unknown as KubeClient) };
 }
 
 it.each([

@@ -4,7 +4,7 @@ import { GROUP } from '../api/core/group.js';
 import { reviewCaller } from '../kube/caller.js';
 import type { KubeClient } from '../kube/client.js';
 import { createCodecEndpoint } from '../runtime/encryption/codec-endpoint.js';
-import type { Authorize } from '../runtime/encryption/codec-endpoint.js';
+import type { AuthorizeCodecRequest } from '../runtime/encryption/codec-endpoint.js';
 import { isEncrypted } from '../runtime/encryption/data-converter.js';
 import { listen } from '../runtime/listen.js';
 import type { BridgeConfig } from './config.js';
@@ -34,7 +34,7 @@ export async function serveCodec(options: {
     throw new Error('--codec-port needs --encryption-keys: there is nothing to decode');
   const server = createCodecEndpoint({
     codec,
-    authorize: authorizeBy(kube),
+    authorize: createCodecAuthorizer(kube),
     origins: config['codec-origins'],
     loopbackOnly: false,
   });
@@ -44,11 +44,11 @@ export async function serveCodec(options: {
 }
 
 /** Authenticates the token with the API server and checks that its user may decode payloads. */
-export function authorizeBy(kube: Pick<KubeClient, 'create'>): Authorize {
+export function createCodecAuthorizer(kube: Pick<KubeClient, 'create'>): AuthorizeCodecRequest {
   return async ({ token }) => {
     const review = await reviewCaller(kube, token, {
       access: { resourceAttributes: { group: GROUP, resource: 'drplanexecutions', verb: VERB } },
-      words: `${VERB} drplanexecutions.${GROUP} in all namespaces`,
+      action: `${VERB} drplanexecutions.${GROUP} in all namespaces`,
     });
     return review.kind === 'allowed' ? undefined : review;
   };

@@ -8,7 +8,7 @@ const read = (argv: string[], env: Env = {}) => {
   if (result.kind !== 'values') throw new Error(JSON.stringify(result));
   return result.values;
 };
-const problem = (argv: string[], env: Env = {}): string => {
+const optionErrors = (argv: string[], env: Env = {}): string => {
   const result = readOptions(BRIDGE, argv, env);
   return result.kind === 'invalid' ? result.problems.join('\n') : result.kind;
 };
@@ -31,8 +31,8 @@ describe('bridge options', () => {
 
   it('reject durations that would make a timer fire immediately and repeatedly', () => {
     for (const name of ['silence', 'orphan-interval', 'resync', 'snapshot-unused', 'settle']) {
-      expect(problem([`--${name}=0s`])).toContain('at least 1ms');
-      expect(problem([`--${name}=8760h`])).toContain('at most 576h');
+      expect(optionErrors([`--${name}=0s`])).toContain('at least 1ms');
+      expect(optionErrors([`--${name}=8760h`])).toContain('at most 576h');
       expect(read([`--${name}=576h`])).toMatchObject({ [name]: 576 * 3_600_000 });
     }
     expect(read(['--plan-wait=0s', '--ttl-after-finished=8760h'])).toMatchObject({
@@ -51,8 +51,8 @@ describe('bridge options', () => {
       'history-limit': 0,
       'ttl-after-finished': 86_400_000,
     });
-    expect(problem(['--history-limit=-1'])).toContain('an integer of at least 0');
-    expect(problem(['--ttl-after-finished=soon'])).toContain('a duration');
+    expect(optionErrors(['--history-limit=-1'])).toContain('an integer of at least 0');
+    expect(optionErrors(['--ttl-after-finished=soon'])).toContain('a duration');
   });
 
   it('disable admission without a port, and accept certificate files only as a pair', () => {
@@ -60,22 +60,22 @@ describe('bridge options', () => {
     expect(read([])['webhook-port']).toBeUndefined();
     const env = { DROVER_WEBHOOK_PORT: '9443', DROVER_WEBHOOK_REGISTER: 'false' };
     expect(read([], env)).toMatchObject({ 'webhook-port': 9443, 'webhook-register': false });
-    expect(problem(['--webhook-cert=a'])).toContain('webhook-key');
-    expect(problem(['--webhook-url=http://x'])).toContain('https');
-    expect(problem(['--webhook-service=a/b'])).toContain('NAME:PORT');
+    expect(optionErrors(['--webhook-cert=a'])).toContain('webhook-key');
+    expect(optionErrors(['--webhook-url=http://x'])).toContain('https');
+    expect(optionErrors(['--webhook-service=a/b'])).toContain('NAME:PORT');
   });
 
   it('require distinct ports, except that probes and metrics may share one', () => {
-    expect(problem(['--webhook-port=9443', '--profile-port=9443'])).toBe(
+    expect(optionErrors(['--webhook-port=9443', '--profile-port=9443'])).toBe(
       '--profile-port and --webhook-port are both 9443: use a different port for each',
     );
-    expect(problem(['--health-port=8081', '--metrics-port=8081'])).toBe('values');
-    expect(problem(['--health-port=0', '--profile-port=0'])).toBe('values');
+    expect(optionErrors(['--health-port=8081', '--metrics-port=8081'])).toBe('values');
+    expect(optionErrors(['--health-port=0', '--profile-port=0'])).toBe('values');
   });
 
   it('require encryption keys for the codec endpoint', () => {
-    expect(problem(['--codec-port=8088'])).toContain('--encryption-keys');
-    expect(problem(['--codec-port=8088'], { DROVER_ENCRYPTION_KEYS: '' })).toContain(
+    expect(optionErrors(['--codec-port=8088'])).toContain('--encryption-keys');
+    expect(optionErrors(['--codec-port=8088'], { DROVER_ENCRYPTION_KEYS: '' })).toContain(
       'DROVER_ENCRYPTION_KEYS=""',
     );
     expect(
@@ -97,10 +97,8 @@ describe('bridge options', () => {
       kind: 'values',
       values: { 'mirror-debounce': 1_000, 'cache-check': 60_000 },
       warnings: [
-        expect.stringMatching(
-          /^DROVER_CACHE_CHECK is deprecated and will be removed in the next release: .*remove it$/,
-        ),
-        expect.stringMatching(/^--mirror-debounce is deprecated and will be removed in the next release: /),
+        expect.stringMatching(/^DROVER_CACHE_CHECK is deprecated: .*remove it$/),
+        expect.stringMatching(/^--mirror-debounce is deprecated: /),
       ],
     });
   });

@@ -6,14 +6,14 @@ import { GLOBAL_HUB_NAMESPACE } from '../api/migration/names.js';
 import { isAccountName } from '../api/core/service-account.js';
 import { PREVIOUS_CONTROLLER_NAMES } from '../kube/previous-controller.js';
 import { group, optional, setting } from '../runtime/options/option.js';
-import type { OptionValues, Program, ValueType } from '../runtime/options/option.js';
+import type { OptionValues, ComponentDefinition, ValueType } from '../runtime/options/option.js';
 import {
   IAC_SERVER,
   INSTALLATION,
   KEYS,
-  portClashes,
-  portsOf,
-  probes,
+  findPortConflicts,
+  probePortsByFlag,
+  probeOptions,
   RAMEN,
 } from '../runtime/options/shared.js';
 import {
@@ -60,152 +60,162 @@ const service = matching(
   /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(:[0-9]{1,5})?$/,
 );
 
-const RIGHTS = group('Authorization and identity', {
+const AUTHORIZATION = group('Authorization and identity', {
   'default-service-account': optional(account, {
-    means: "ServiceAccount, in the plan's namespace, for plans that do not specify one",
+    description: "ServiceAccount, in the plan's namespace, for plans that do not specify one",
     see: 'plans/permissions.md',
   }),
   authorization: setting(oneOf('Enforce', 'Warn', 'Off'), 'Enforce', {
-    means: 'how admission handles requests from users who lack the required RBAC verbs',
+    description: 'how admission handles requests from users who lack the required RBAC verbs',
     see: 'plans/permissions.md',
   }),
   'unverified-approvals': setting(onOff, 'false', {
-    means: 'without admission webhooks: accept answers to approvals although their author cannot be verified',
+    description:
+      'without admission webhooks: accept answers to approvals although their author cannot be verified',
     see: 'plans/admission.md',
   }),
   'gitops-executions': setting(oneOf('RequestedAt', 'AsBefore'), 'RequestedAt', {
-    means:
+    description:
       'RequestedAt: an execution managed by a GitOps tool must set spec.requestedAt; AsBefore: the field is optional',
     see: 'plans/concepts.md',
   }),
 });
 
-const PACE = group('Concurrency and rate limits', {
-  concurrency: setting(count(), '32', { means: 'maximum number of concurrent reconciles per kind' }),
+const RATE_LIMITS = group('Concurrency and rate limits', {
+  concurrency: setting(count(), '32', { description: 'maximum number of concurrent reconciles per kind' }),
   'start-window': setting(count(), '100', {
-    means:
+    description:
       'maximum number of started runs that no worker has picked up yet; further runs are queued and can be cancelled immediately',
     see: 'operate/configuration.md#start-limiter',
   }),
   'mirror-rate': setting(count(), '25', {
-    means:
+    description:
       'target status updates per second for live runs beyond the first 30; with more runs, each reports less often, but at least every 5s',
   }),
-  'mirror-interval': setting(wait, '500ms', { means: 'minimum interval between status updates of a stage' }),
+  'mirror-interval': setting(wait, '500ms', {
+    description: 'minimum interval between status updates of a stage',
+  }),
   'mirror-interval-large': setting(wait, '2s', {
-    means: 'like --mirror-interval, for runs with more than 1,000 actions',
+    description: 'like --mirror-interval, for runs with more than 1,000 actions',
   }),
   'mirror-begin': setting(wait, '1s', {
-    means: 'minimum delay before the first status update of a stage',
-    leaving: 'a stage that ends within a second reports once; use --mirror-rate to limit status updates',
+    description: 'minimum delay before the first status update of a stage',
+    deprecated: 'a stage that ends within a second reports once; use --mirror-rate to limit status updates',
   }),
   'mirror-debounce': setting(wait, '250ms', {
-    means: 'how long changes of a run are collected into one status update',
-    leaving: '--mirror-interval sets how often a stage reports',
+    description: 'how long changes of a run are collected into one status update',
+    deprecated: '--mirror-interval sets how often a stage reports',
   }),
   'mirror-concurrency': setting(count(), '50', {
-    means: 'maximum number of concurrent status updates of runs',
-    leaving: '--mirror-rate limits status updates, and the API server limits how fast they are written',
+    description: 'maximum number of concurrent status updates of runs',
+    deprecated: '--mirror-rate limits status updates, and the API server limits how fast they are written',
   }),
 });
 
-const TIMES = group('Timeouts and intervals', {
-  'plan-wait': setting(wait, '30s', { means: 'how long to wait for a plan that has not been validated yet' }),
+const TIMEOUTS = group('Timeouts and intervals', {
+  'plan-wait': setting(wait, '30s', {
+    description: 'how long to wait for a plan that has not been validated yet',
+  }),
   silence: setting(duration, '30s', {
-    means: 'how long a run may send no update before the bridge checks it in Temporal',
+    description: 'how long a run may send no update before the bridge checks it in Temporal',
   }),
   'delete-wait': setting(wait, '2m', {
-    means: 'how long a deleted execution waits for its cancelled run',
+    description: 'how long a deleted execution waits for its cancelled run',
   }),
-  'undo-step': setting(duration, '15m', { means: 'timeout of one undo step, including all attempts' }),
+  'undo-step': setting(duration, '15m', { description: 'timeout of one undo step, including all attempts' }),
   settle: setting(duration, '5m', {
-    means: 'timeout for settling an interrupted action; --stop-wait sets how long a Job may take to stop',
+    description:
+      'timeout for settling an interrupted action; --stop-wait sets how long a Job may take to stop',
   }),
   'stop-wait': setting(wait, '5m', {
-    means:
+    description:
       'how long to wait for the pods of a stopped Job after their grace period; remaining pods are reported in StopUnconfirmed',
   }),
-  'pause-reminder': setting(duration, '10m', { means: 'interval between reminders about a paused stage' }),
+  'pause-reminder': setting(duration, '10m', {
+    description: 'interval between reminders about a paused stage',
+  }),
   'orphan-interval': setting(duration, '60s', {
-    means: 'interval between searches for runs whose execution no longer exists',
+    description: 'interval between searches for runs whose execution no longer exists',
   }),
   'orphan-confirm': setting(duration, '30s', {
-    means: 'minimum time between the two checks that must both find the execution missing',
+    description: 'minimum time between the two checks that must both find the execution missing',
   }),
   'task-wait': setting(duration, '30s', {
-    means: 'how long a task may wait for a worker before the status reports it',
+    description: 'how long a task may wait for a worker before the status reports it',
     hidden: true,
   }),
   'last-attempt': setting(wait, '10s', {
-    means: 'time after which an attempt of a terminated stage is assumed to have stopped',
+    description: 'time after which an attempt of a terminated stage is assumed to have stopped',
     hidden: true,
   }),
   resync: setting(duration, '10m', {
-    means: 'interval at which every object is reconciled again',
+    description: 'interval at which every object is reconciled again',
     hidden: true,
   }),
   'cache-check': setting(duration, '10m', {
-    means: 'interval between comparisons of the caches with the API server, to detect missed watch events',
-    leaving: 'caches are compared every ten minutes',
+    description:
+      'interval between comparisons of the caches with the API server, to detect missed watch events',
+    deprecated: 'caches are compared every ten minutes',
   }),
 });
 
 const RETENTION = group('Retention', {
   'history-limit': optional(count({ min: 0 }), {
-    means: 'number of finished executions to keep for a plan that sets no limit',
+    description: 'number of finished executions to keep for a plan that sets no limit',
     otherwise: 'all',
     see: 'operate/configuration.md#retention-of-finished-executions',
   }),
   'ttl-after-finished': optional(durationIn({ min: 0, max: Infinity }), {
-    means: 'how long to keep a finished execution if neither it nor its plan sets a TTL',
+    description: 'how long to keep a finished execution if neither it nor its plan sets a TTL',
     otherwise: 'forever',
     see: 'operate/configuration.md#retention-of-finished-executions',
   }),
   'snapshot-unused': setting(duration, '1h', {
-    means:
+    description:
       'how long to keep a snapshot that no execution references, counted from the last run started from it',
   }),
   'retention-interval': setting(duration, '30s', {
-    means: 'interval between checks for finished executions to delete',
+    description: 'interval between checks for finished executions to delete',
     hidden: true,
   }),
 });
 
 const MIGRATIONS = group('Migrations', {
   'migration-namespaces': setting(listOf({ ...text, placeholder: 'name' }), GLOBAL_HUB_NAMESPACE, {
-    means:
+    description:
       'namespaces in which migrations are processed; any user who can create a migration there can move any cluster',
     see: 'hub-migration/overview.md',
   }),
   'migration-queue': setting(oneOf('pair', 'global'), 'pair', {
-    means: 'pair: one migration at a time per source and target; global: one migration at a time overall',
+    description:
+      'pair: one migration at a time per source and target; global: one migration at a time overall',
   }),
-  'max-migrations': setting(count(), '8', { means: 'maximum number of concurrent migrations' }),
+  'max-migrations': setting(count(), '8', { description: 'maximum number of concurrent migrations' }),
   'migration-delete-wait': setting(wait, '30m', {
-    means: 'how long a deleted migration waits for its rollback',
+    description: 'how long a deleted migration waits for its rollback',
   }),
   'migration-last-attempt': setting(duration, '60s', {
-    means: 'time allowed for an attempt that starts after the deadline of its stage',
+    description: 'time allowed for an attempt that starts after the deadline of its stage',
     hidden: true,
   }),
 });
 
-const PREVIOUS = group('Previous controller', {
+const PREVIOUS_CONTROLLER = group('Previous controller', {
   'previous-controller': setting(
     listOf({ ...text, placeholder: 'name' }),
     PREVIOUS_CONTROLLER_NAMES.join(','),
     {
-      means:
+      description:
         'substrings of Deployment names; nothing is started while a matching Deployment runs; empty disables the check',
       see: 'plans/from-bcs-drplan-controller.md',
     },
   ),
   'previous-controller-namespace': optional(
     { ...text, placeholder: 'name' },
-    { means: 'search only this namespace for the previous controller', otherwise: 'all namespaces' },
+    { description: 'search only this namespace for the previous controller', otherwise: 'all namespaces' },
   ),
   'previous-controller-check': setting(duration, '60s', {
-    means: 'interval between checks for the previous controller',
+    description: 'interval between checks for the previous controller',
     hidden: true,
   }),
 });
@@ -213,52 +223,52 @@ const PREVIOUS = group('Previous controller', {
 /** Operators built with the task-flow kit share these settings. */
 export const WEBHOOK = group('Admission', {
   'webhook-port': optional(port, {
-    means: 'port of the admission webhooks',
+    description: 'port of the admission webhooks',
     otherwise: 'no admission',
     see: 'plans/admission.md',
   }),
   'webhook-host': setting(host, '127.0.0.1', {
-    means: 'bind address of the admission webhooks; use 0.0.0.0 in a pod',
+    description: 'bind address of the admission webhooks; use 0.0.0.0 in a pod',
   }),
   'webhook-service': setting(service, 'drover-webhook:443', {
-    means: "Service in the bridge's namespace through which the API server reaches the webhooks",
+    description: "Service in the bridge's namespace through which the API server reaches the webhooks",
   }),
   'webhook-url': optional(httpsUrl, {
-    means: 'https URL through which the API server reaches the webhooks, instead of the Service',
+    description: 'https URL through which the API server reaches the webhooks, instead of the Service',
   }),
   'webhook-cert': optional(path, {
-    means: 'serving certificate file, for externally managed certificates; requires --webhook-key',
+    description: 'serving certificate file, for externally managed certificates; requires --webhook-key',
     otherwise: 'the bridge generates its own',
   }),
-  'webhook-key': optional(path, { means: 'private key file for --webhook-cert' }),
+  'webhook-key': optional(path, { description: 'private key file for --webhook-cert' }),
   'webhook-ca': optional(path, {
-    means: 'CA bundle file for --webhook-cert; without it, another tool must inject the CA bundle',
+    description: 'CA bundle file for --webhook-cert; without it, another tool must inject the CA bundle',
   }),
   'webhook-register': setting(onOff, 'true', {
-    means: 'manage the webhook configurations; false only injects the CA bundle into existing ones',
+    description: 'manage the webhook configurations; false only injects the CA bundle into existing ones',
   }),
   'webhook-certificate-life': setting(durationIn({ max: MAX_CERTIFICATE_MS }), '2160h', {
-    means:
+    description:
       'lifetime of generated certificates, which are renewed after two thirds of it; their CA is valid forty times as long',
   }),
   'webhook-check': setting(duration, '60s', {
-    means: 'interval between checks of the certificates and webhook configurations',
-    leaving: 'certificates and webhook configurations are checked every minute',
+    description: 'interval between checks of the certificates and webhook configurations',
+    deprecated: 'certificates and webhook configurations are checked every minute',
   }),
 });
 
 const CODEC = group('Codec endpoint', {
   'codec-port': optional(port, {
-    means:
+    description:
       'port of the endpoint that decodes encrypted payloads for authorized Web UI users; requires --encryption-keys',
     otherwise: 'none',
     see: 'operate/encryption.md',
   }),
   'codec-host': setting(host, '127.0.0.1', {
-    means: 'bind address of the codec endpoint; use 0.0.0.0 in a pod',
+    description: 'bind address of the codec endpoint; use 0.0.0.0 in a pod',
   }),
   'codec-origins': setting(listOf({ ...text, placeholder: 'origin' }), '', {
-    means: 'Web UI origins that may call the codec endpoint, such as https://temporal.example.com',
+    description: 'Web UI origins that may call the codec endpoint, such as https://temporal.example.com',
   }),
 });
 
@@ -266,21 +276,21 @@ const IAC = group('Terraform runs', {
   'iac-global-namespace': optional(
     { ...text, placeholder: 'name' },
     {
-      means: 'namespace whose global run tasks and notification targets apply to all workspaces',
+      description: 'namespace whose global run tasks and notification targets apply to all workspaces',
       otherwise: 'none',
     },
   ),
   'iac-host-silence': setting(duration, '1m', {
-    means: 'how long a host may send no update before its run reports HostSilent',
+    description: 'how long a host may send no update before its run reports HostSilent',
   }),
   'iac-kill-after': setting(duration, '1m', {
-    means:
+    description:
       'minimum time between interrupting an engine and killing it, so that it can save its state; a plan is then killed automatically',
   }),
 });
 
 const stuckAfter = (time: string, what: string) =>
-  setting(duration, time, { means: `how long a placement waits ${what} before it is Stuck` });
+  setting(duration, time, { description: `how long a placement waits ${what} before it is Stuck` });
 
 const PLACEMENTS = group('Placements', {
   'placement-answer-wait': stuckAfter('2m', 'for the hub or a cluster to respond'),
@@ -291,22 +301,22 @@ const PLACEMENTS = group('Placements', {
   'placement-restore-wait': stuckAfter('30m', 'for a restore'),
   'placement-delete-wait': stuckAfter('5m', 'for a VolumeReplicationGroup to be deleted'),
   'placement-minute': setting(duration, '1m', {
-    means: 'length of a minute for the polls, repairs and reminders of placements',
+    description: 'length of a minute for the polls, repairs and reminders of placements',
     hidden: true,
   }),
 });
 
 const SYSTEMS = group('Installation', {
   systems: setting(listOf({ ...oneOf(...FOREIGN_SYSTEMS), placeholder: 'system' }), '', {
-    means: `systems to enable that take over another project's CRDs; they are disabled unless listed here: ${FOREIGN_SYSTEMS.join(', ')}`,
+    description: `systems to enable that take over another project's CRDs; they are disabled unless listed here: ${FOREIGN_SYSTEMS.join(', ')}`,
   }),
 });
 
 const OPTIONS = {
   ...INSTALLATION,
   ...SYSTEMS,
-  ...RIGHTS,
-  ...probes('8081, unless a metrics port is set'),
+  ...AUTHORIZATION,
+  ...probeOptions('8081, unless a metrics port is set'),
   ...WEBHOOK,
   ...KEYS,
   ...CODEC,
@@ -314,17 +324,17 @@ const OPTIONS = {
   ...IAC,
   ...RAMEN,
   ...PLACEMENTS,
-  ...TIMES,
+  ...TIMEOUTS,
   ...RETENTION,
   ...MIGRATIONS,
-  ...PACE,
-  ...PREVIOUS,
+  ...RATE_LIMITS,
+  ...PREVIOUS_CONTROLLER,
 };
 
 /** The values of the bridge's settings, by name. */
 export type BridgeConfig = OptionValues<typeof OPTIONS>;
 
-export const BRIDGE: Program<typeof OPTIONS> = {
+export const BRIDGE: ComponentDefinition<typeof OPTIONS> = {
   name: 'crd-bridge',
   summary:
     'Starts Temporal runs for DRPlanExecutions and updates their status. Configure the Temporal connection with the standard TEMPORAL_* variables.',
@@ -342,7 +352,11 @@ export const BRIDGE: Program<typeof OPTIONS> = {
       ...(codec === undefined || keys !== undefined
         ? []
         : ['--codec-port needs --encryption-keys: there is nothing to decode']),
-      ...portClashes({ ...portsOf(values), '--webhook-port': values['webhook-port'], '--codec-port': codec }),
+      ...findPortConflicts({
+        ...probePortsByFlag(values),
+        '--webhook-port': values['webhook-port'],
+        '--codec-port': codec,
+      }),
     ];
   },
   editDistance,

@@ -5,19 +5,19 @@ import type { Logger } from 'pino';
 import { createSealer, parseSealKeys, sealKeyTime } from '../api/core/seal.js';
 import type { Sealer } from '../api/core/seal.js';
 import { clusterId } from '../api/core/cluster-id.js';
-import { createClaimWords, mayNotKeepWords } from '../kube/claim-words.js';
+import { createClaimTokenStore, isClaimStoreUnavailable } from '../kube/claim-words.js';
 import { createKubeClient } from '../kube/kubeconfig-client.js';
 import type { KubeClient } from '../kube/client.js';
 import { readClusterUid } from '../kube/cluster-id.js';
 import { loadKubeConfig } from '../kube/config.js';
 import { ownNamespace } from '../kube/own-namespace.js';
-import { sealSecret } from '../kube/seal-secret.js';
+import { createSealSecretReader } from '../kube/seal-secret.js';
 import { createClaimNote } from '../runtime/claim-note.js';
 import { createDataConverter } from '../runtime/encryption/data-converter.js';
 import { holdClaim } from '../runtime/hold-claim.js';
 import type { HeldClaim } from '../runtime/hold-claim.js';
-import type { ProgramMetrics } from '../runtime/program-metrics.js';
-import { openSealRing } from '../runtime/seal-ring.js';
+import type { ComponentMetrics } from '../runtime/program-metrics.js';
+import { openSealKeyring } from '../runtime/seal-ring.js';
 import { traceRequests } from '../runtime/tracing/requests.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import { serveCodec } from './codec.js';
@@ -26,7 +26,7 @@ import { checkTemporalVersion, createVersionSource } from './temporal-version.js
 import { connectTemporal } from './temporal.js';
 import type { TemporalLink } from './temporal.js';
 
-export interface Connected {
+export interface BridgeConnections {
   kube: KubeClient;
   /** First eight characters of the kube-system namespace's UID. */
   cluster: string;
@@ -43,16 +43,16 @@ export interface Connected {
  * @param options.onWait called with the reason while waiting
  * @param options.signal stops the periodic check of the claim
  */
-export async function connect(
+export async function connectBridge(
   config: BridgeConfig,
   options: {
     log: Logger;
     onWait: (problem: string) => void;
     signal: AbortSignal;
-    metrics: Pick<ProgramMetrics, 'onExchange' | 'watchSealRing'>;
+    metrics: Pick<ComponentMetrics, 'onExchange' | 'watchSealKeyring'>;
     tracing: Tracing;
   },
-): Promise<Connected> {
+): Promise<BridgeConnections> {
   const { log, onWait, signal, metrics, tracing } = options;
   const kube = createKubeClient(loadKubeConfig({ file: config.kubeconfig }), {
     onExchange: metrics.onExchange,
@@ -74,23 +74,23 @@ export async function connect(
   ]);
   const namespace = await ownNamespace(config.namespace);
   const claim = await holdClaim({
-    words: createClaimWords({ kube, namespace }),
+    tokens: createClaimTokenStore({ kube, namespace }),
     note: createClaimNote(temporal.client, cluster),
     renews: true,
     where: { cluster, temporal: `Temporal namespace ${temporal.namespace}` },
-    isRefusedByCluster: mayNotKeepWords,
+    isRefusedByCluster: isClaimStoreUnavailable,
     log,
     onWait,
     signal,
   });
   // Do this after the claim is held, so that an installation without the claim does not generate keys.
-  const sealRing = await openSealRing({
+  const sealKeyring = await openSealKeyring({
     file: config['seal-ring'],
-    secret: sealSecret({ kube, namespace, make: true }),
+    secret: createSealSecretReader({ kube, namespace, createIfMissing: true }),
     parse: parseSealKeys,
     log,
     onWait,
   });
-  metrics.watchSealRing(sealRing, ({ id }) => sealKeyTime(id));
-  return { kube, cluster, temporal, sealer: createSealer(sealRing), claim, codec };
+  metrics.watchSealKeyring(sealKeyring, ({ id }) => sealKeyTime(id));
+  return { kube, cluster, temporal, sealer: createSealer(sealKeyring), claim, codec };
 }

@@ -1,18 +1,18 @@
-import type { Row } from './core/row.js';
+import type { Controller } from './core/row.js';
 import type { Services } from './core/services.js';
-import { placementRows } from './placement/rows.js';
-import { migrationRows } from './migration/rows.js';
-import { planRows } from './plan/rows.js';
-import { terraformSystem } from './terraform/rows.js';
+import { createPlacementControllers } from './placement/rows.js';
+import { createMigrationControllers } from './migration/rows.js';
+import { createPlanControllers } from './plan/rows.js';
+import { createTerraformSystem } from './terraform/rows.js';
 
 /** Creates the controllers of all systems. */
-export function createRows(services: Services): Row[] {
-  const terraform = terraformSystem(services);
+export function createControllers(services: Services): Controller[] {
+  const terraform = createTerraformSystem(services);
   return [
     // One line per system. Plan actions can create workspace runs.
-    ...planRows(services, terraform.actionRuns),
-    ...terraform.rows,
-    ...placementRows(services),
-    ...migrationRows(services),
+    ...createPlanControllers(services, terraform.actionRuns),
+    ...terraform.controllers,
+    ...createPlacementControllers(services),
+    ...createMigrationControllers(services),
   ];
 }

@@ -1,41 +1,41 @@
 /** Entry point of the bridge. */
 import { hostname } from 'node:os';
 import { errorMessage } from '../api/core/errors.js';
-import { aboutWorkflow } from '../api/plan/naming.js';
+import { executionFromWorkflowId } from '../api/plan/naming.js';
 import { createRuns } from '../client/runs/runs.js';
 import { createWorkflows } from '../client/runs/workflows.js';
 import { authorizePaths } from '../kube/caller.js';
-import { installSdk } from '../runtime/install-sdk.js';
-import { createProgramMetrics } from '../runtime/program-metrics.js';
+import { installTemporalRuntime } from '../runtime/install-sdk.js';
+import { createComponentMetrics } from '../runtime/program-metrics.js';
 import { openProfiles } from '../runtime/profiles/open-profiles.js';
-import { runProgram } from '../runtime/run-program.js';
-import type { ProgramContext } from '../runtime/run-program.js';
-import { exemplarsOf } from '../runtime/tracing/trace-fields.js';
+import { runComponent } from '../runtime/run-program.js';
+import type { ComponentContext } from '../runtime/run-program.js';
+import { createExemplarProvider } from '../runtime/tracing/trace-fields.js';
 import { startBridge } from './bridge.js';
 import { BRIDGE } from './config.js';
 import type { BridgeConfig } from './config.js';
-import { connect } from './connect.js';
-import { createMetrics } from './core/metrics.js';
+import { connectBridge } from './connect.js';
+import { createBridgeMetrics } from './core/metrics.js';
 import type { BridgeMetrics } from './core/metrics.js';
-import { notReady, serveProbes } from './probes.js';
-import type { Health } from './probes.js';
+import { bridgeNotReadyReasons, serveBridgeProbes } from './probes.js';
+import type { BridgeHealth } from './probes.js';
 import type { TemporalLink } from './temporal.js';
 
 /** Interval between Temporal health checks. */
 const TEMPORAL_CHECK_MS = 10_000;
 
-async function run({ config, log, stopped, tracing }: ProgramContext<BridgeConfig>): Promise<void> {
-  installSdk(log, { about: aboutWorkflow });
-  const health: Health = { temporalError: 'not connected yet' };
-  const program = createProgramMetrics({
+async function run({ config, log, stopped, tracing }: ComponentContext<BridgeConfig>): Promise<void> {
+  installTemporalRuntime(log, { about: executionFromWorkflowId });
+  const health: BridgeHealth = { temporalError: 'not connected yet' };
+  const program = createComponentMetrics({
     program: 'bridge',
-    isReady: () => notReady(health).length === 0,
-    exemplar: exemplarsOf(config['metrics-exemplars'], tracing),
+    isReady: () => bridgeNotReadyReasons(health).length === 0,
+    exemplar: createExemplarProvider(config['metrics-exemplars'], tracing),
   });
-  const metrics = createMetrics(program.registry);
-  const probes = await serveProbes(config, { health, metrics: program });
+  const metrics = createBridgeMetrics(program.registry);
+  const probes = await serveBridgeProbes(config, { health, metrics: program });
   const ending = new AbortController();
-  const { kube, cluster, temporal, sealer, claim, codec } = await connect(config, {
+  const { kube, cluster, temporal, sealer, claim, codec } = await connectBridge(config, {
     log,
     onWait: (problem) => {
       health.problem = problem;
@@ -67,8 +67,8 @@ async function run({ config, log, stopped, tracing }: ProgramContext<BridgeConfi
   health.bridge = bridge;
   delete health.temporalError;
   metrics.temporalAnswered(true);
-  const check = keepChecking(temporal, { health, metrics });
-  const told = stopped();
+  const check = startTemporalHealthCheck(temporal, { health, metrics });
+  const stopRequested = stopped();
   try {
     await bridge.whenSynced();
     const missing = bridge.notReady();
@@ -79,7 +79,7 @@ async function run({ config, log, stopped, tracing }: ProgramContext<BridgeConfi
         ? 'bridge is ready'
         : `bridge has synced its caches; waiting for: ${missing.join('; ')}`,
     );
-    await Promise.race([told, bridge.done, claim.lost]);
+    await Promise.race([stopRequested, bridge.done, claim.lost]);
   } finally {
     clearInterval(check);
     ending.abort();
@@ -93,12 +93,12 @@ async function run({ config, log, stopped, tracing }: ProgramContext<BridgeConfi
   }
 }
 
-function keepChecking(
+function startTemporalHealthCheck(
   temporal: TemporalLink,
-  { health, metrics }: { health: Health; metrics: Pick<BridgeMetrics, 'temporalAnswered'> },
+  { health, metrics }: { health: BridgeHealth; metrics: Pick<BridgeMetrics, 'temporalAnswered'> },
 ): NodeJS.Timeout {
   return setInterval(() => {
-    temporal.look(TEMPORAL_CHECK_MS / 2).then(
+    temporal.check(TEMPORAL_CHECK_MS / 2).then(
       () => {
         metrics.temporalAnswered(true);
         delete health.temporalError;
@@ -111,4 +111,4 @@ function keepChecking(
   }, TEMPORAL_CHECK_MS);
 }
 
-await runProgram({ program: BRIDGE, component: 'bridge', run });
+await runComponent({ program: BRIDGE, component: 'bridge', run });

@@ -1,6 +1,6 @@
 import { serveHealth } from '../runtime/health-server.js';
 import type { HealthServer } from '../runtime/health-server.js';
-import type { ProgramMetrics } from '../runtime/program-metrics.js';
+import type { ComponentMetrics } from '../runtime/program-metrics.js';
 import type { Bridge } from './bridge.js';
 import type { BridgeConfig } from './config.js';
 
@@ -8,7 +8,7 @@ import type { BridgeConfig } from './config.js';
 const DEFAULT_PORT = 8081;
 
 /** The state that the probes report. */
-export interface Health {
+export interface BridgeHealth {
   /** Set once the bridge has been created. */
   bridge?: Bridge;
   /** What startup is waiting for. */
@@ -18,21 +18,21 @@ export interface Health {
 }
 
 /** The reasons why the bridge is not ready. Empty when it is ready. */
-export const notReady = ({ bridge, problem, temporalError }: Health): string[] => [
+export const bridgeNotReadyReasons = ({ bridge, problem, temporalError }: BridgeHealth): string[] => [
   ...(bridge?.notReady() ?? [problem ?? 'starting']),
   ...(temporalError === undefined ? [] : [`Temporal: ${temporalError}`]),
 ];
 
 /** Serves probes and metrics. `health` is read on every request. */
-export async function serveProbes(
+export async function serveBridgeProbes(
   config: BridgeConfig,
-  { health, metrics }: { health: Health; metrics: Pick<ProgramMetrics, 'page'> },
+  { health, metrics }: { health: BridgeHealth; metrics: Pick<ComponentMetrics, 'page'> },
 ): Promise<HealthServer> {
   const ports = [config['health-port'], config['metrics-port']].filter((port) => port !== undefined);
   return serveHealth({
     host: config['health-host'],
     ports: ports.length === 0 ? [DEFAULT_PORT] : ports,
     metrics: metrics.page,
-    notReady: () => notReady(health),
+    notReady: () => bridgeNotReadyReasons(health),
   });
 }

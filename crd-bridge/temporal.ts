@@ -6,11 +6,11 @@ import { readTemporalIdentity } from '../client/runs/temporal-identity.js';
 import type { TemporalIdentity } from '../client/runs/temporal-identity.js';
 import { isRefusedByTemporal } from '../runtime/refused-by-temporal.js';
 import { connectToTemporal } from '../runtime/temporal/connect.js';
-import { traceStarts } from '../runtime/tracing/temporal.js';
+import { traceWorkflowStarts } from '../runtime/tracing/temporal.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import { traceHeaders } from '../workflows/core/contract-trace.js';
 import type { Log } from './core/log.js';
-import { isElsewhere } from './core/temporal-identity.js';
+import { isInOtherTemporal } from './core/temporal-identity.js';
 
 /** A connected Temporal namespace. */
 export interface TemporalLink {
@@ -30,7 +30,7 @@ export interface TemporalLink {
    *
    * @throws Error if the server is unreachable or the namespace does not exist
    */
-  look(timeoutMs: number): Promise<void>;
+  check(timeoutMs: number): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -57,7 +57,7 @@ export async function connectTemporal(options: {
     connection,
     namespace,
     dataConverter,
-    ...(tracing.isOn && { interceptors: { workflow: [traceStarts(tracing, traceHeaders)] } }),
+    ...(tracing.isOn && { interceptors: { workflow: [traceWorkflowStarts(tracing, traceHeaders)] } }),
   });
   await options.verify?.(client, address).catch(async (error: unknown) => {
     await connection.close();
@@ -70,9 +70,9 @@ export async function connectTemporal(options: {
     namespace,
     ...toIds(await read()),
     searchAttributes: await registerAttributes(connection, namespace, log),
-    async look(timeoutMs) {
+    async check(timeoutMs) {
       const found = toIds(await client.withDeadline(Date.now() + timeoutMs, read));
-      if (!isElsewhere(link, found)) return;
+      if (!isInOtherTemporal(link, found)) return;
       log.warn(
         { before: toIds(link), now: found },
         'a different Temporal now responds at the same address; runs started in the previous one are left unchanged',

@@ -15,7 +15,7 @@ export interface Check {
 }
 
 /** The systems that the checks read from. */
-export interface Places {
+export interface CheckTargets {
   kube: KubeClient;
   trafficManager: string;
 }
@@ -24,9 +24,9 @@ export interface Places {
 const EFFECTS_MS = 5000;
 
 /** Verifies every effect of the switchover. */
-export async function checkSwitchover(places: Places, name: string): Promise<Check[]> {
-  const { kube, trafficManager } = places;
-  const shop = await shopOnce(places, (found) => Object.keys(found.deployed).length === 1);
+export async function checkSwitchover(targets: CheckTargets, name: string): Promise<Check[]> {
+  const { kube, trafficManager } = targets;
+  const shop = await waitForShop(targets, (found) => Object.keys(found.deployed).length === 1);
   const [execution, plan, jobs, effects] = await Promise.all([
     readExecution(kube, name),
     readPlan(kube),
@@ -90,12 +90,12 @@ export async function checkSwitchover(places: Places, name: string): Promise<Che
 
 /** Verifies that the revert restored the state from before the switchover. */
 export async function checkRevert(
-  places: Places,
+  targets: CheckTargets,
   names: { execution: string; revert: string },
   before: Shop,
 ): Promise<Check[]> {
-  const { kube, trafficManager } = places;
-  const shop = await shopOnce(places, (found) => isDeepStrictEqual(found, before));
+  const { kube, trafficManager } = targets;
+  const shop = await waitForShop(targets, (found) => isDeepStrictEqual(found, before));
   const [execution, revert, plan, jobs, effects] = await Promise.all([
     readExecution(kube, names.execution),
     readExecution(kube, names.revert),
@@ -132,8 +132,11 @@ export async function checkRevert(
 }
 
 /** Verifies the initial state of the example. Without this, the later comparison would prove nothing. */
-export async function checkSetUp(places: Places): Promise<{ checks: Check[]; shop: Shop }> {
-  const shop = await shopOnce(places, (found) => found.deployed['clusternet-site-a']?.phase === 'Success');
+export async function checkSetUp(targets: CheckTargets): Promise<{ checks: Check[]; shop: Shop }> {
+  const shop = await waitForShop(
+    targets,
+    (found) => found.deployed['clusternet-site-a']?.phase === 'Success',
+  );
   return {
     shop,
     checks: [
@@ -147,10 +150,10 @@ export async function checkSetUp(places: Places): Promise<{ checks: Check[]; sho
   };
 }
 
-async function shopOnce(places: Places, done: (shop: Shop) => boolean): Promise<Shop> {
+async function waitForShop(targets: CheckTargets, done: (shop: Shop) => boolean): Promise<Shop> {
   const deadline = Date.now() + EFFECTS_MS;
   for (;;) {
-    const shop = await readShop(places.kube, places.trafficManager);
+    const shop = await readShop(targets.kube, targets.trafficManager);
     if (done(shop) || Date.now() > deadline) return shop;
     await sleep(100);
   }

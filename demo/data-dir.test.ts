@@ -2,9 +2,9 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { commandLine } from '../client/cli/testing/command-line.js';
+import { createTestCli } from '../client/cli/testing/command-line.js';
 import { dataPaths } from '../local/paths.js';
-import { refuseForeignData, resetDataDir } from './data-dir.js';
+import { assertDemoDataDir, resetDataDir } from './data-dir.js';
 
 let dir: string;
 beforeEach(async () => {
@@ -16,20 +16,21 @@ describe('drover demo', () => {
   it('rejects a data directory created by "drover up"', async () => {
     const paths = dataPaths(dir);
     await writeFile(paths.state, '{}');
-    await expect(refuseForeignData(paths)).rejects.toThrow('holds data that no demo created');
+    await expect(assertDemoDataDir(paths)).rejects.toThrow('holds data that no demo created');
   });
 
   it('replaces the data of an earlier demo', async () => {
     const paths = dataPaths(join(dir, 'data'));
     await resetDataDir(paths);
     await mkdir(paths.logs);
-    await refuseForeignData(paths);
+    await assertDemoDataDir(paths);
     await resetDataDir(paths);
     expect(await readdir(paths.root)).toEqual(['created-by-demo']);
   });
 
   it('rejects an unknown system and the --context flag', async () => {
-    const run = (...args: string[]) => commandLine().program.parseAsync(['demo', ...args], { from: 'user' });
+    const run = (...args: string[]) =>
+      createTestCli().program.parseAsync(['demo', ...args], { from: 'user' });
     await expect(run('teraform')).rejects.toThrow('plans, terraform, placement, migration, oceanbase');
     await expect(run('--context', 'prod')).rejects.toThrow('--context is not supported');
   });

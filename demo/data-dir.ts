@@ -10,7 +10,7 @@ export const DEMO_DATA_DIR = '.drover-demo';
 const MARKER = 'created-by-demo';
 
 /** @throws Error if the directory holds anything but an earlier demo, such as the data of `drover up` */
-export async function refuseForeignData({ root, state }: DataPaths): Promise<void> {
+export async function assertDemoDataDir({ root, state }: DataPaths): Promise<void> {
   if (!existsSync(root) || existsSync(join(root, MARKER))) return;
   // Release 0.1.0 wrote no marker.
   if (basename(root) === DEMO_DATA_DIR && existsSync(state)) return;

@@ -3,10 +3,10 @@
  * user would type, and verifies every effect. It exits with 1 if a step or a check fails.
  */
 import { errorMessage } from '../api/core/errors.js';
-import { quoted } from '../client/cli/core/context.js';
+import { quoteShellWord } from '../client/cli/core/context.js';
 import type { DemoRequest, DemoSystem } from '../client/cli/core/demo-request.js';
 import { EXIT } from '../client/cli/core/exit-codes.js';
-import { processTerminal } from '../client/cli/core/terminal.js';
+import { createProcessTerminal } from '../client/cli/core/terminal.js';
 import { loadKubeConfig } from '../kube/config.js';
 import { createKubeClient } from '../kube/kubeconfig-client.js';
 import { readEndpoints } from '../local/endpoints.js';
@@ -15,7 +15,7 @@ import { dataPaths } from '../local/paths.js';
 import { displayPath } from '../runtime/shipped-path.js';
 import type { Check } from './checks.js';
 import { runCli } from './cli.js';
-import { DEMO_DATA_DIR, refuseForeignData, resetDataDir } from './data-dir.js';
+import { DEMO_DATA_DIR, assertDemoDataDir, resetDataDir } from './data-dir.js';
 import { demoMigration } from './migration.js';
 import { demoOceanbase } from './oceanbase.js';
 import { demoPlacement } from './placement.js';
@@ -34,7 +34,7 @@ interface Demo {
   explore: string;
 }
 
-const terminal = processTerminal(process);
+const terminal = createProcessTerminal(process);
 const { out, outStyle: style } = terminal;
 
 const DEMOS: Record<DemoSystem, Demo> = {
@@ -52,7 +52,7 @@ const started = Date.now();
 const failed: Check[] = [];
 const interrupt = new AbortController();
 
-const commandLine = (args: string[]): string => [request.program, ...args.map(quoted)].join(' ');
+const commandLine = (args: string[]): string => [request.program, ...args.map(quoteShellWord)].join(' ');
 
 function drover(args: string[], signal?: AbortSignal): Promise<number> {
   const command = [...args, '--data-dir', dataDir];
@@ -60,7 +60,7 @@ function drover(args: string[], signal?: AbortSignal): Promise<number> {
   return runCli(request.program, command, signal);
 }
 
-async function mustEnd(wanted: number, ...args: string[]): Promise<void> {
+async function expectExit(wanted: number, ...args: string[]): Promise<void> {
   interrupt.signal.throwIfAborted();
   const code = await drover(args, interrupt.signal);
   interrupt.signal.throwIfAborted();
@@ -83,7 +83,7 @@ function report(checks: Check[]): void {
   failed.push(...checks.filter((check) => !check.ok));
 }
 
-async function takeDown(): Promise<number> {
+async function stopEnvironment(): Promise<number> {
   await stopTrafficProcess(paths.root);
   return drover(['down']);
 }
@@ -92,7 +92,8 @@ async function clearEarlierDemo(): Promise<void> {
   const { processes } = await status({ dataDir: paths.root });
   if (processes.some(({ state }) => state === 'running')) {
     heading('Stop the earlier demo, which is still running');
-    if ((await takeDown()) !== EXIT.ok) throw new Error('the earlier demo did not stop; fix the error above');
+    if ((await stopEnvironment()) !== EXIT.ok)
+      throw new Error('the earlier demo did not stop; fix the error above');
   }
   await resetDataDir(paths);
 }
@@ -101,9 +102,18 @@ async function clearEarlierDemo(): Promise<void> {
 async function runDemo({ up, run }: Demo): Promise<string | undefined> {
   try {
     heading('1. Start Kubernetes, Temporal and Drover on this machine');
-    await mustEnd(0, 'up', '--ephemeral', ...up);
+    await expectExit(0, 'up', '--ephemeral', ...up);
     const kube = createKubeClient(loadKubeConfig({ file: paths.kubeconfig }));
-    await run({ kube, paths, out, heading, report, mustEnd, keep: request.keep, signal: interrupt.signal });
+    await run({
+      kube,
+      paths,
+      out,
+      heading,
+      report,
+      expectExit,
+      keep: request.keep,
+      signal: interrupt.signal,
+    });
     return undefined;
   } catch (error) {
     return interrupt.signal.aborted ? 'it was interrupted' : messageOf(error);
@@ -137,9 +147,9 @@ function printResult(problem: string | undefined): boolean {
 const messageOf = (error: unknown): string => errorMessage(error);
 
 async function main(): Promise<number> {
-  if (request.down) return takeDown();
+  if (request.down) return stopEnvironment();
   const demo = DEMOS[request.system];
-  await refuseForeignData(paths);
+  await assertDemoDataDir(paths);
   await demo.prepare?.();
   await clearEarlierDemo();
   for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => interrupt.abort(name));
@@ -147,7 +157,7 @@ async function main(): Promise<number> {
   if (request.keep && !interrupt.signal.aborted) await printHowToExplore(demo);
   else {
     heading('Stop everything');
-    if ((await takeDown()) !== EXIT.ok) problem ??= 'some processes could not be stopped';
+    if ((await stopEnvironment()) !== EXIT.ok) problem ??= 'some processes could not be stopped';
   }
   if (printResult(problem)) return EXIT.ok;
   return interrupt.signal.aborted ? EXIT.interrupted : EXIT.runFailed;

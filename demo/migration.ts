@@ -1,5 +1,5 @@
-import { HUB_KINDS, isAvailable, type ManagedCluster } from '../api/migration/hub-kinds.js';
-import { openHubs } from '../local/hubs/control.js';
+import { HUB_KINDS, isClusterAvailable, type ManagedCluster } from '../api/migration/hub-kinds.js';
+import { openSimulatedHubs } from '../local/hubs/control.js';
 import type { Check } from './checks.js';
 
 const CLUSTERS = [1, 2, 3, 4, 5, 6].map((number) => `cluster${number}`);
@@ -10,10 +10,10 @@ export async function demoMigration(demo: {
   paths: { root: string };
   heading: (text: string) => void;
   report: (checks: Check[]) => void;
-  mustEnd: (code: number, ...args: string[]) => Promise<void>;
+  expectExit: (code: number, ...args: string[]) => Promise<void>;
 }): Promise<void> {
-  const { paths, heading, report, mustEnd } = demo;
-  const drover = (line: string, code = 0): Promise<void> => mustEnd(code, ...line.split(' '));
+  const { paths, heading, report, expectExit } = demo;
+  const drover = (line: string, code = 0): Promise<void> => expectExit(code, ...line.split(' '));
 
   heading(`2. Add six simulated clusters to hub-a. ${STRAGGLER} cannot reach any other hub`);
   await drover(`hubs add hub-a ${CLUSTERS.join(' ')}`);
@@ -28,14 +28,14 @@ export async function demoMigration(demo: {
   await drover('migration explain move-six');
 
   heading('4. Verify the state of every hub');
-  report(await readBack(paths.root));
+  report(await verifyHubs(paths.root));
 
   heading('5. Request the rollback again');
   await drover('migration rollback move-six --watch --yes');
 }
 
-async function readBack(dataDir: string): Promise<Check[]> {
-  const hubs = await openHubs(dataDir);
+async function verifyHubs(dataDir: string): Promise<Check[]> {
+  const hubs = await openSimulatedHubs(dataDir);
   const { clusters, violations } = await hubs.oracle();
   const same = (what: string, found: string[], wanted: string[]): Check =>
     found.join() === wanted.join()
@@ -50,7 +50,7 @@ async function readBack(dataDir: string): Promise<Check[]> {
     checks.push(
       same(
         `${hub} has ${wanted.join(', ')}, Available`,
-        items.map((one) => one.metadata.name + (isAvailable(one) ? '' : ' (not Available)')),
+        items.map((one) => one.metadata.name + (isClusterAvailable(one) ? '' : ' (not Available)')),
         wanted,
       ),
       same(

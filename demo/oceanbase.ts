@@ -6,7 +6,7 @@ import { API_VERSION } from '../api/core/group.js';
 import { Pod } from '../api/task-flow/built-in.js';
 import { resourceType } from '../api/task-flow/kind.js';
 import { readObjects } from '../local/apply.js';
-import { nodeProgram } from '../local/node-program.js';
+import { buildNodeCommand } from '../local/node-program.js';
 import { oceanbaseOperator } from '../local/operator.js';
 import type { ChildCommand } from '../local/options.js';
 import { OBCluster, OBServer } from '../components/task-flow/oceanbase/kinds/cluster.js';
@@ -14,95 +14,109 @@ import { OBTenant, OBTenantOperation } from '../components/task-flow/oceanbase/k
 import oceanbase from '../components/task-flow/oceanbase/operator.js';
 import { packageRoot } from '../runtime/package-root.js';
 import { eventually } from '../scripts/task-flow/eventually.js';
-import { ended, inject, poolsOf, repeatsIn, rolesOf, topologyOf } from '../scripts/task-flow/oceanbase.js';
-import { Space } from '../scripts/task-flow/space.js';
-import { openStand } from '../scripts/task-flow/stand.js';
-import { check, type DemoTools } from './tools.js';
+import {
+  waitForOperation,
+  injectDatabaseFault,
+  poolsOf,
+  findRepeatedStatements,
+  readTenantRoles,
+  topologyOf,
+} from '../scripts/task-flow/oceanbase.js';
+import { OperatorTestNamespace } from '../scripts/task-flow/space.js';
+import { startOperatorTestEnvironment } from '../scripts/task-flow/stand.js';
+import { buildCheck, type DemoTools } from './tools.js';
 
 const Execution = resourceType<{ status?: { phase?: string; message?: string } }>(
   API_VERSION,
   'DRPlanExecution',
 );
 
-type Demo = DemoTools & { space: Space };
+type Demo = DemoTools & { space: OperatorTestNamespace };
 
 /** Runs `work`, and kills the operator after a statement has taken effect but before its response arrives. */
-async function scene(
-  { space, heading, out, report }: Demo,
+async function runStepWithCrash(
+  { space: testNamespace, heading, out, report }: Demo,
   title: string,
   statement: string,
   work: () => Promise<unknown>,
 ): Promise<void> {
-  const { stand } = space;
+  const { environment } = testNamespace;
   heading(title);
-  const before = (await stand.simulator.log()).length;
-  const hold = await inject(space, { mode: 'hold-after', statement });
-  const strike = async (): Promise<void> => {
+  const before = (await environment.simulator.log()).length;
+  const hold = await injectDatabaseFault(testNamespace, { mode: 'hold-after', statement });
+  const crashOperator = async (): Promise<void> => {
     await hold.hit();
-    await stand.kill('operatorWorker', 'operatorBridge');
+    await environment.kill('operatorWorker', 'operatorBridge');
     out(
       `  kill -9 of the operator: "${statement}" took effect, but the operator never received the response`,
     );
     await hold.clear();
-    await stand.revive();
+    await environment.restartDead();
   };
-  await Promise.all([work(), strike()]);
-  const statements = (await stand.simulator.log()).slice(before).map((entry) => entry.statement);
-  const repeats = await repeatsIn(space);
+  await Promise.all([work(), crashOperator()]);
+  const statements = (await environment.simulator.log()).slice(before).map((entry) => entry.statement);
+  const repeats = await findRepeatedStatements(testNamespace);
   const summary = `the database received no statement twice: ${[...new Set(statements)].join(', ')}`;
-  report([check(summary, repeats.length === 0, repeats)]);
+  report([buildCheck(summary, repeats.length === 0, repeats)]);
 }
 
-async function runPlan({ space, report }: Demo, name: string, spec: object, roles: string[]): Promise<void> {
-  await space.create(Execution, name, { spec: { planRef: 'move-database', ...spec } });
+async function runPlan(
+  { space: testNamespace, report }: Demo,
+  name: string,
+  spec: object,
+  roles: string[],
+): Promise<void> {
+  await testNamespace.create(Execution, name, { spec: { planRef: 'move-database', ...spec } });
   const { phase, message } = await eventually(name, async () =>
-    [(await space.get(Execution, name))?.status].find((status) =>
+    [(await testNamespace.get(Execution, name))?.status].find((status) =>
       ['Succeeded', 'Failed'].includes(status?.phase ?? ''),
     ),
   );
   deepStrictEqual(phase, 'Succeeded', message);
-  const found = await rolesOf(space, ['shop_east', 'shop_west']);
-  report([check(`${name}: east and west are ${roles.join(' and ')}`, found.join() === roles.join(), found)]);
+  const found = await readTenantRoles(testNamespace, ['shop_east', 'shop_west']);
+  report([
+    buildCheck(`${name}: east and west are ${roles.join(' and ')}`, found.join() === roles.join(), found),
+  ]);
 }
 
-async function play(demo: Demo): Promise<void> {
-  const { space, heading, report } = demo;
+async function runSteps(demo: Demo): Promise<void> {
+  const { space: testNamespace, heading, report } = demo;
   const objects = await readObjects(join(packageRoot(), 'examples', 'oceanbase'));
   const apply = async (...names: string[]): Promise<void> => {
     for (const object of objects.filter(({ metadata }) => names.includes(metadata.name)))
-      await space.create(resourceType(object.apiVersion, object.kind), object.metadata.name, object);
+      await testNamespace.create(resourceType(object.apiVersion, object.kind), object.metadata.name, object);
   };
-  await scene(
+  await runStepWithCrash(
     demo,
     '2. Bootstrap three zones in the east and one in the west, and create a tenant',
     'bootstrap',
     async () => {
       await apply('root', 'east', 'west', 'shop-east', 'move-database');
-      await space.ready(OBTenant, 'shop-east');
+      await testNamespace.ready(OBTenant, 'shop-east');
     },
   );
-  await scene(demo, '3. Add a zone', 'add zone', async () => {
-    await space.patch(OBCluster, 'east', { spec: { topology: topologyOf(1, 1, 1, 1) } });
-    await space.ready(OBCluster, 'east');
+  await runStepWithCrash(demo, '3. Add a zone', 'add zone', async () => {
+    await testNamespace.patch(OBCluster, 'east', { spec: { topology: topologyOf(1, 1, 1, 1) } });
+    await testNamespace.ready(OBCluster, 'east');
   });
-  await scene(demo, '4. Lose the Pod of a server', 'add server', async () => {
-    const name = (await space.list(OBServer))[0]?.metadata.name ?? '';
-    await space.remove(Pod, name);
-    await space.gone(OBServer, name);
+  await runStepWithCrash(demo, '4. Lose the Pod of a server', 'add server', async () => {
+    const name = (await testNamespace.list(OBServer))[0]?.metadata.name ?? '';
+    await testNamespace.remove(Pod, name);
+    await testNamespace.gone(OBServer, name);
   });
-  await scene(demo, '5. Grow the tenant', 'alter pool', async () => {
-    await space.patch(OBTenant, 'shop-east', { spec: { pools: poolsOf(2) } });
-    await space.ready(OBTenant, 'shop-east');
+  await runStepWithCrash(demo, '5. Grow the tenant', 'alter pool', async () => {
+    await testNamespace.patch(OBTenant, 'shop-east', { spec: { pools: poolsOf(2) } });
+    await testNamespace.ready(OBTenant, 'shop-east');
   });
-  await scene(demo, '6. Create its standby in the west', 'create tenant', async () => {
+  await runStepWithCrash(demo, '6. Create its standby in the west', 'create tenant', async () => {
     await apply('shop-west');
-    await space.ready(OBTenant, 'shop-west');
+    await testNamespace.ready(OBTenant, 'shop-west');
   });
-  await scene(demo, '7. Switch over', 'switchover to standby', async () => {
-    await space.create(OBTenantOperation, 'westward', {
+  await runStepWithCrash(demo, '7. Switch over', 'switchover to standby', async () => {
+    await testNamespace.create(OBTenantOperation, 'westward', {
       spec: { type: 'SWITCHOVER', switchover: { primaryTenant: 'shop-east', standbyTenant: 'shop-west' } },
     });
-    deepStrictEqual(await ended(space, 'westward'), ['STARTING', 'RUNNING', 'SUCCESSFUL']);
+    deepStrictEqual(await waitForOperation(testNamespace, 'westward'), ['STARTING', 'RUNNING', 'SUCCESSFUL']);
   });
   heading('8. A DR plan drains the shop and switches back; then it is reverted');
   const params = [
@@ -114,8 +128,8 @@ async function play(demo: Demo): Promise<void> {
     'STANDBY',
     'PRIMARY',
   ]);
-  const violations = await space.stand.simulator.violations();
-  report([check('there were never two primaries', violations.length === 0, violations)]);
+  const violations = await testNamespace.environment.simulator.violations();
+  report([buildCheck('there were never two primaries', violations.length === 0, violations)]);
 }
 
 /** Runs the demo in a local environment that has the operator. */
@@ -123,9 +137,9 @@ export async function demoOceanbase(tools: DemoTools): Promise<void> {
   const { paths, signal, out } = tools;
   out('  Kubernetes and Temporal are real. The database and the kubelet are simulated.');
   const program = (name: 'crd-bridge' | 'worker' | 'drover-server'): ChildCommand =>
-    nodeProgram(name, join(packageRoot(), 'dist', 'programs', `${name}.js`));
+    buildNodeCommand(name, join(packageRoot(), 'dist', 'programs', `${name}.js`));
   // Everything is running already. These options are what the killed processes are restarted with.
-  const stand = await openStand(oceanbase, {
+  const environment = await startOperatorTestEnvironment(oceanbase, {
     dataDir: paths.root,
     signal,
     crdDir: join(packageRoot(), 'deploy', 'crds'),
@@ -135,11 +149,11 @@ export async function demoOceanbase(tools: DemoTools): Promise<void> {
     operator: await oceanbaseOperator(),
   });
   try {
-    const space = await Space.open(stand, { name: 'shop' });
+    const testNamespace = await OperatorTestNamespace.open(environment, { name: 'shop' });
     signal.throwIfAborted();
-    await Promise.race([play({ ...tools, space }), once(signal, 'abort')]);
+    await Promise.race([runSteps({ ...tools, space: testNamespace }), once(signal, 'abort')]);
     signal.throwIfAborted();
   } finally {
-    stand.stopWatching();
+    environment.stopWatching();
   }
 }

@@ -1,22 +1,22 @@
 /** A DR plan moves a web shop to another site and is reverted. Every effect is verified. */
-import { executionName } from '../client/shared/execution-name.js';
+import { generateExecutionName } from '../client/shared/execution-name.js';
 import { readEndpoints } from '../local/endpoints.js';
-import { checkRevert, checkSetUp, checkSwitchover, type Places } from './checks.js';
+import { checkRevert, checkSetUp, checkSwitchover, type CheckTargets } from './checks.js';
 import { NAMESPACE, PLAN, readExecution, readPlan } from './shop.js';
-import { applyExample, until, type DemoTools } from './tools.js';
+import { applyExample, pollUntil, type DemoTools } from './tools.js';
 import { startTrafficProcess } from './traffic-process.js';
 
 /** Runs the switchover example and its revert. */
 export async function demoPlans(tools: DemoTools): Promise<void> {
-  const { kube, paths, out, heading, report, mustEnd } = tools;
+  const { kube, paths, out, heading, report, expectExit } = tools;
   const traffic = await startTrafficProcess(paths.root);
-  const places: Places = { kube, trafficManager: traffic.url };
+  const places: CheckTargets = { kube, trafficManager: traffic.url };
   out(`  a traffic manager is listening on ${traffic.url}`);
 
   heading('2. Set up the web shop on site-a, and the plan that moves it');
   for (const file of ['00-setup.yaml', '10-workflows.yaml', '20-plan.yaml'])
     await applyExample(tools, `switchover/${file}`);
-  await until(
+  await pollUntil(
     `plan ${PLAN} to be Ready`,
     async () => (await readPlan(kube)).status ?? {},
     ({ phase }) => phase === 'Ready',
@@ -25,15 +25,15 @@ export async function demoPlans(tools: DemoTools): Promise<void> {
   report(setUp.checks);
 
   heading('3. Move it to site-b');
-  const execution = executionName(PLAN, 'Execute');
+  const execution = generateExecutionName(PLAN, 'Execute');
   const common = ['-n', NAMESPACE, '--watch', '--yes'];
-  await mustEnd(0, 'run', PLAN, '-p', `trafficManager=${traffic.url}`, '--name', execution, ...common);
+  await expectExit(0, 'run', PLAN, '-p', `trafficManager=${traffic.url}`, '--name', execution, ...common);
   heading('   Verify every effect');
   report(await checkSwitchover(places, execution));
 
   heading('4. Revert: move it back to site-a');
-  const revert = executionName(PLAN, 'Revert');
-  await mustEnd(0, 'revert', execution, '--name', revert, ...common);
+  const revert = generateExecutionName(PLAN, 'Revert');
+  await expectExit(0, 'revert', execution, '--name', revert, ...common);
   heading('   Verify that everything is as it was before');
   report(await checkRevert(places, { execution, revert }, setUp.shop));
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readEndpoints } from '../local/endpoints.js';
 import type { DataPaths } from '../local/paths.js';
-import { processesOfSession } from '../components/terraform/runner/process-session.js';
+import { listSessionProcesses } from '../components/terraform/runner/process-session.js';
 
 /** Kills the worker of a data directory and returns its PID. */
 export async function killWorker(paths: DataPaths): Promise<number> {
@@ -22,7 +22,7 @@ export async function killWorker(paths: DataPaths): Promise<number> {
 export async function killApply(paths: DataPaths, run: string): Promise<number[]> {
   const folder = join(paths.server.work, 'ops', `${run}-apply`);
   const lock = JSON.parse(await readFile(join(folder, 'runner.lock'), 'utf8')) as { pid: number };
-  const pids = [lock.pid, ...(await processesOfSession(lock.pid))];
+  const pids = [lock.pid, ...(await listSessionProcesses(lock.pid))];
   for (const pid of new Set(pids)) {
     try {
       process.kill(pid, 'SIGKILL');
@@ -34,7 +34,7 @@ export async function killApply(paths: DataPaths, run: string): Promise<number[]
 }
 
 /** Waits until the working directory of a run's apply exists, so that the demo can inject a fault. */
-export async function applyFolder(paths: DataPaths, run: string): Promise<void> {
+export async function waitForApplyDir(paths: DataPaths, run: string): Promise<void> {
   for (let tries = 0; tries < 300; tries += 1) {
     const names: string[] = await readdir(join(paths.server.work, 'ops')).catch(() => []);
     if (names.includes(`${run}-apply`)) return;

@@ -8,13 +8,13 @@ import { printProgress } from '../client/cli/core/local-progress.js';
 import type { Terminal } from '../client/cli/core/terminal.js';
 import type { KubeObject } from '../kube/object.js';
 import { ensureEngine } from '../local/engines.js';
-import { applyFolder, killApply, killWorker } from './terraform-crash.js';
+import { waitForApplyDir, killApply, killWorker } from './terraform-crash.js';
 import { NAMESPACE, readRun, readWorkspace, setVariables } from './terraform-objects.js';
 import { startDemoServices, type DemoService } from './terraform-services.js';
-import { applyExample, check, until, type DemoTools } from './tools.js';
+import { applyExample, buildCheck, pollUntil, type DemoTools } from './tools.js';
 
 /** How many seconds an apply pauses, so that a fault can be injected. */
-const PAUSE = 12;
+const PAUSE_SECONDS = 12;
 const FILES = ['00-setup.yaml', '10-workspaces.yaml', '20-around.yaml'];
 
 /** Installs OpenTofu into the cache if this machine has no engine. `drover up` finds it there. */
@@ -28,17 +28,17 @@ export async function demoTerraform(tools: DemoTools): Promise<void> {
   try {
     await setUp(tools, services);
     await applyFirst(tools, services.hook);
-    await passGate(tools);
-    await findDrift(tools);
-    await loseWorker(tools);
-    await loseEngine(tools);
+    await overrideGate(tools);
+    await detectDrift(tools);
+    await crashWorker(tools);
+    await crashEngine(tools);
   } finally {
     services.stop();
   }
 }
 
-const tf = ({ mustEnd }: DemoTools, code: number, ...args: string[]): Promise<void> =>
-  mustEnd(code, 'tf', ...args, '-n', NAMESPACE);
+const tf = ({ expectExit }: DemoTools, code: number, ...args: string[]): Promise<void> =>
+  expectExit(code, 'tf', ...args, '-n', NAMESPACE);
 
 async function setUp(
   { kube, out, heading }: DemoTools,
@@ -50,7 +50,7 @@ async function setUp(
       text.replace('http://127.0.0.1:8480/', gate.url).replace('http://127.0.0.1:8490/', hook.url),
     );
   for (const name of ['network', 'app'])
-    await until(
+    await pollUntil(
       `workspace ${name} to be ready`,
       () => readWorkspace(kube, name),
       ({ status }) =>
@@ -65,39 +65,43 @@ async function applyFirst(tools: DemoTools, hook: DemoService): Promise<void> {
   await tf(tools, 0, 'describe', 'first');
   await tf(tools, 0, 'approve', 'first', '--comment', 'as agreed', '--watch', '--yes');
   await tf(tools, 0, 'logs', 'first', '--operation', 'apply');
-  const next = await followRun(tools, 'first');
+  const next = await waitForTriggeredRun(tools, 'first');
   const [first, app, network] = await Promise.all([
     readRun(kube, 'first'),
     readRun(kube, next),
     readWorkspace(kube, 'network'),
   ]);
   report([
-    check(
+    buildCheck(
       '4 resources were created with one approval',
       first.status?.changesAdd === 4 && first.status.answers?.length === 1,
       first.status,
     ),
-    check('the gate passed', first.status?.taskResults?.[0]?.status === 'passed', first.status?.taskResults),
-    check('app was applied automatically', app.status?.phase === 'applied', app.status),
-    check('app has the subnets of network', app.status?.resources?.length === 3, app.status?.resources),
-    check(
+    buildCheck(
+      'the gate passed',
+      first.status?.taskResults?.[0]?.status === 'passed',
+      first.status?.taskResults,
+    ),
+    buildCheck('app was applied automatically', app.status?.phase === 'applied', app.status),
+    buildCheck('app has the subnets of network', app.status?.resources?.length === 3, app.status?.resources),
+    buildCheck(
       'the state is unlocked and has 4 resources',
       network.status?.lock === undefined && network.status?.stateVersion?.resourceCount === 4,
       network.status,
     ),
   ]);
-  await until(
+  await pollUntil(
     'the webhook to be notified',
     () => Promise.resolve(hook.lines),
     (lines) => lines.some((line) => line.startsWith('task_completed')),
   );
-  report([check('the webhook received a signed notification', true, hook.lines)]);
+  report([buildCheck('the webhook received a signed notification', true, hook.lines)]);
   await tf(tools, 0, 'deliveries', 'first');
 }
 
 /** Waits for the run of app that a run of network triggers to finish, and returns its name. */
-async function followRun(tools: DemoTools, name: string): Promise<string> {
-  const followed = await until(
+async function waitForTriggeredRun(tools: DemoTools, name: string): Promise<string> {
+  const followed = await pollUntil(
     'the triggered run of app',
     () => readRun(tools.kube, name),
     ({ status }) => status?.triggers?.[0]?.targetRun !== undefined,
@@ -107,7 +111,7 @@ async function followRun(tools: DemoTools, name: string): Promise<string> {
   return next;
 }
 
-async function passGate(tools: DemoTools): Promise<void> {
+async function overrideGate(tools: DemoTools): Promise<void> {
   const { kube, heading, report } = tools;
   heading('4. A plan that destroys resources: the gate fails, and another user overrides it');
   const run: KubeObject = {
@@ -121,24 +125,26 @@ async function passGate(tools: DemoTools): Promise<void> {
   await kube.as({ user: 'alice', groups: ['system:masters'] }).create(run);
   await tf(tools, 5, 'watch', 'south');
   const stopped = await readRun(kube, 'south');
-  report([check('the gate failed', stopped.status?.taskResults?.[0]?.status === 'failed', stopped.status)]);
+  report([
+    buildCheck('the gate failed', stopped.status?.taskResults?.[0]?.status === 'failed', stopped.status),
+  ]);
   await tf(tools, 0, 'override', 'south', 'few-destroyed', '--comment', 'the move is agreed', '--yes');
   await tf(tools, 5, 'watch', 'south');
   await tf(tools, 0, 'approve', 'south', '--watch', '--yes');
   // A run is not applied automatically if its workspace changes while the plan is waiting.
-  await followRun(tools, 'south');
+  await waitForTriggeredRun(tools, 'south');
   const { status } = await readRun(kube, 'south');
   report([
-    check(
+    buildCheck(
       'the status records who overrode the gate',
       status?.taskResults?.[0]?.overrideBy !== undefined,
       status?.taskResults,
     ),
-    check('the run was applied', status?.phase === 'applied', status),
+    buildCheck('the run was applied', status?.phase === 'applied', status),
   ]);
 }
 
-async function findDrift(tools: DemoTools): Promise<void> {
+async function detectDrift(tools: DemoTools): Promise<void> {
   const { kube, paths, heading, report } = tools;
   heading('5. Drift: a resource is changed outside Terraform');
   const flag = join(paths.root, 'flag');
@@ -150,15 +156,15 @@ async function findDrift(tools: DemoTools): Promise<void> {
   await writeFile(flag, 'down');
   await tf(tools, 0, 'plan', 'app', '--drift', '--name', 'looked-again', '--yes');
   const after = await readRun(kube, 'looked-again');
-  const app = await until(
+  const app = await pollUntil(
     'the workspace to report the drift',
     () => readWorkspace(kube, 'app'),
     ({ status }) => status?.drift?.hasDrift === true,
   );
   report([
-    check('no drift before the change', before.status?.reason === 'NoDrift', before.status),
-    check('drift detected after the change', after.status?.reason === 'Drifted', after.status),
-    check('the workspace reports the drift', app.status?.drift?.hasDrift === true, app.status?.drift),
+    buildCheck('no drift before the change', before.status?.reason === 'NoDrift', before.status),
+    buildCheck('drift detected after the change', after.status?.reason === 'Drifted', after.status),
+    buildCheck('the workspace reports the drift', app.status?.drift?.hasDrift === true, app.status?.drift),
   ]);
 }
 
@@ -166,34 +172,34 @@ async function findDrift(tools: DemoTools): Promise<void> {
  * Starts and approves an apply that pauses for a few seconds. Returns the run's UID once the link resource is being
  * created.
  */
-async function beginSlowApply(tools: DemoTools, name: string, links: number): Promise<string> {
+async function startSlowApply(tools: DemoTools, name: string, links: number): Promise<string> {
   const { kube, paths } = tools;
-  await setVariables(kube, 'network', { site: 'south', links: String(links), pause: String(PAUSE) });
+  await setVariables(kube, 'network', { site: 'south', links: String(links), pause: String(PAUSE_SECONDS) });
   await tf(tools, 5, 'run', 'network', '--name', name, '--yes');
   await tf(tools, 0, 'approve', name, '--yes');
-  const run = await until(
+  const run = await pollUntil(
     'the creation of the link to start',
     () => readRun(kube, name),
     ({ status }) => status?.resources?.some(({ applyStatus }) => applyStatus === 'applying') === true,
   );
   const uid = run.metadata.uid ?? '';
-  await applyFolder(paths, uid);
+  await waitForApplyDir(paths, uid);
   return uid;
 }
 
-async function loseWorker(tools: DemoTools): Promise<void> {
-  const { kube, paths, out, heading, report, mustEnd } = tools;
+async function crashWorker(tools: DemoTools): Promise<void> {
+  const { kube, paths, out, heading, report, expectExit } = tools;
   heading(
     '6. The worker is killed in the middle of an apply: the engine continues, and the next worker adopts it',
   );
-  await beginSlowApply(tools, 'adopted', 1);
+  await startSlowApply(tools, 'adopted', 1);
   out(`  killed the worker, process ${await killWorker(paths)}`);
-  await mustEnd(0, 'up', '--ephemeral');
+  await expectExit(0, 'up', '--ephemeral');
   await tf(tools, 0, 'watch', 'adopted');
   const { status } = await readRun(kube, 'adopted');
   report([
-    check('the original engine process completed the apply', status?.phase === 'applied', status),
-    check(
+    buildCheck('the original engine process completed the apply', status?.phase === 'applied', status),
+    buildCheck(
       'the state was saved',
       status?.conditions?.some(({ type, status: is }) => type === 'StateSaved' && is === 'True') === true,
       status?.conditions,
@@ -201,25 +207,25 @@ async function loseWorker(tools: DemoTools): Promise<void> {
   ]);
 }
 
-async function loseEngine(tools: DemoTools): Promise<void> {
+async function crashEngine(tools: DemoTools): Promise<void> {
   const { kube, paths, out, heading, report } = tools;
   heading(
     '7. The runner and the engine are killed: the result is unknown until a reconcile run determines it',
   );
-  const uid = await beginSlowApply(tools, 'lost', 2);
+  const uid = await startSlowApply(tools, 'lost', 2);
   out(`  killed processes ${(await killApply(paths, uid)).join(', ')}`);
   await tf(tools, 1, 'watch', 'lost');
   const lost = await readRun(kube, 'lost');
   await tf(tools, 0, 'describe', 'workspace/network');
   report([
-    check('the result of the apply is unknown', lost.status?.phase === 'apply_unknown', lost.status),
-    check(
+    buildCheck('the result of the apply is unknown', lost.status?.phase === 'apply_unknown', lost.status),
+    buildCheck(
       'the status lists the resources in doubt',
       (lost.status?.inDoubt?.length ?? 0) > 0,
       lost.status?.inDoubt,
     ),
   ]);
-  await until(
+  await pollUntil(
     'the reconcile run',
     () => readRun(kube, 'lost-reconcile').catch(() => undefined),
     (run) => run !== undefined,
@@ -239,19 +245,23 @@ async function loseEngine(tools: DemoTools): Promise<void> {
   );
   const [reconciled, network] = await Promise.all([
     readRun(kube, 'lost-reconcile'),
-    until(
+    pollUntil(
       'the workspace to be unlocked and reconciled',
       () => readWorkspace(kube, 'network'),
       ({ status }) => status?.lock === undefined && status?.state !== 'needs_reconcile',
     ),
   ]);
   report([
-    check(
+    buildCheck(
       'the reconcile run applied the remaining changes',
       reconciled.status?.phase === 'applied',
       reconciled.status,
     ),
-    check('the workspace accepts runs again', network.status?.state !== 'needs_reconcile', network.status),
+    buildCheck(
+      'the workspace accepts runs again',
+      network.status?.state !== 'needs_reconcile',
+      network.status,
+    ),
   ]);
   await tf(tools, 0, 'state', 'versions', 'network');
 }

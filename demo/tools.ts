@@ -25,11 +25,11 @@ export interface DemoTools {
    * Runs a CLI command.
    * @throws Error if it exits with a different code
    */
-  mustEnd: (code: number, ...args: string[]) => Promise<void>;
+  expectExit: (code: number, ...args: string[]) => Promise<void>;
 }
 
 /** Long enough for any demo step on a busy machine. */
-const PATIENCE_MS = 120_000;
+const WAIT_TIMEOUT_MS = 120_000;
 
 /** Applies the documents in a file under `examples/`, after passing its text through `edit`. */
 export async function applyExample(
@@ -49,15 +49,15 @@ export async function applyExample(
  * Polls until the value satisfies the predicate.
  * @throws Error on timeout, with the last value read
  */
-export async function until<T>(
+export async function pollUntil<T>(
   what: string,
   read: () => Promise<T>,
-  isThere: (value: T) => boolean,
+  isDone: (value: T) => boolean,
 ): Promise<T> {
-  const deadline = Date.now() + PATIENCE_MS;
+  const deadline = Date.now() + WAIT_TIMEOUT_MS;
   for (;;) {
     const value = await read();
-    if (isThere(value)) return value;
+    if (isDone(value)) return value;
     if (Date.now() > deadline)
       throw new Error(`timed out waiting for ${what}; last seen: ${JSON.stringify(value).slice(0, 500)}`);
     await sleep(200);
@@ -65,8 +65,8 @@ export async function until<T>(
 }
 
 /** Builds a check result. A failed check includes the value that was found. */
-export const check = (what: string, isSo: boolean, found: unknown): Check => ({
+export const buildCheck = (what: string, passed: boolean, found: unknown): Check => ({
   what,
-  ok: isSo,
-  ...(!isSo && { problem: `found ${JSON.stringify(found) ?? 'nothing'}` }),
+  ok: passed,
+  ...(!passed && { problem: `found ${JSON.stringify(found) ?? 'nothing'}` }),
 });

@@ -13,7 +13,7 @@ export interface TrafficProcess {
   log: string;
 }
 
-interface Started extends TrafficProcess {
+interface TrafficProcessRecord extends TrafficProcess {
   identity: string | undefined;
 }
 
@@ -43,10 +43,10 @@ export async function startTrafficProcess(dataDir: string): Promise<TrafficProce
   child.unref();
   await output.close();
   const pid = child.pid ?? 0;
-  const record: Started = { url, pid, log, identity: await processIdentity(pid) };
+  const record: TrafficProcessRecord = { url, pid, log, identity: await processIdentity(pid) };
   await writeFile(recordFile(dataDir), JSON.stringify(record));
   const deadline = Date.now() + READY_MS;
-  while (!(await answers(url))) {
+  while (!(await isHealthy(url))) {
     if (Date.now() > deadline)
       throw new Error(`the traffic manager is not responding at ${url}; see its log, ${log}`);
     await sleep(50);
@@ -58,13 +58,13 @@ export async function startTrafficProcess(dataDir: string): Promise<TrafficProce
 export async function stopTrafficProcess(dataDir: string): Promise<void> {
   const text = await readFile(recordFile(dataDir), 'utf8').catch(() => undefined);
   if (text === undefined) return;
-  const { pid, identity } = JSON.parse(text) as Started;
+  const { pid, identity } = JSON.parse(text) as TrafficProcessRecord;
   // PIDs are reused, so verify that this is the process that was started.
   if (identity !== undefined && (await processIdentity(pid)) === identity) process.kill(pid, 'SIGTERM');
   await rm(recordFile(dataDir), { force: true });
 }
 
-const answers = (url: string): Promise<boolean> =>
+const isHealthy = (url: string): Promise<boolean> =>
   fetch(`${url}/healthz`, { signal: AbortSignal.timeout(1000) }).then(
     (response) => response.ok,
     () => false,

@@ -102,23 +102,24 @@ test('the README includes the minimal plan verbatim', async () => {
 test('every example workspace, run and trigger refers to existing objects', () => {
   const named = (kind: string): Set<string> =>
     new Set(all<Loaded>(kind).map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
-  const is = (kind: string, namespace: string | undefined, name: string): void => {
+  const expectExists = (kind: string, namespace: string | undefined, name: string): void => {
     expect(named(kind), `${kind} ${name}`).toContain(`${namespace}/${name}`);
   };
   const workspaces = all<Loaded & { spec: WorkspaceSpec }>('Workspace');
   expect(workspaces.length).toBeGreaterThan(1);
   for (const { metadata, spec } of workspaces) {
-    for (const { name } of spec.runTasks ?? []) is('RunTask', metadata.namespace, name);
-    for (const { name } of spec.notifications ?? []) is('NotificationTarget', metadata.namespace, name);
+    for (const { name } of spec.runTasks ?? []) expectExists('RunTask', metadata.namespace, name);
+    for (const { name } of spec.notifications ?? [])
+      expectExists('NotificationTarget', metadata.namespace, name);
     for (const { sourceWorkspace } of spec.remoteData ?? [])
-      is('Workspace', metadata.namespace, sourceWorkspace);
+      expectExists('Workspace', metadata.namespace, sourceWorkspace);
     if (spec.serviceAccountName !== undefined)
-      is('ServiceAccount', metadata.namespace, spec.serviceAccountName);
+      expectExists('ServiceAccount', metadata.namespace, spec.serviceAccountName);
   }
   for (const { metadata, spec } of all<Loaded & { spec: TerraformRunSpec }>('TerraformRun'))
-    is('Workspace', metadata.namespace, spec.workspaceRef.name);
+    expectExists('Workspace', metadata.namespace, spec.workspaceRef.name);
   for (const { metadata, spec } of all<Loaded & { spec: RunTriggerSpec }>('RunTrigger')) {
-    is('Workspace', metadata.namespace, spec.source.name);
-    is('Workspace', metadata.namespace, spec.target.name);
+    expectExists('Workspace', metadata.namespace, spec.source.name);
+    expectExists('Workspace', metadata.namespace, spec.target.name);
   }
 });

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeClient, ListOptions } from './client.js';
-import { keyOf } from './object-store.js';
-import type { Cacheable, Listed, ObjectStore } from './object-store.js';
+import { objectStoreKey } from './object-store.js';
+import type { Cacheable, ListedVersion, ObjectStore } from './object-store.js';
 import { listPages } from './pages.js';
 
 /**
@@ -28,7 +28,7 @@ export interface CheckedCache<T extends Cacheable> {
   /** Relists all objects. */
   list: (signal: AbortSignal) => Promise<unknown>;
   /** Called when the API server's storage has been rolled back. */
-  setBack: () => void;
+  onStorageRollback: () => void;
 }
 
 /** Above this number of missed objects, a full relist is cheaper than individual reads. */
@@ -36,9 +36,9 @@ const MAX_READ = 200;
 const GRACE_MS = 5000;
 
 /** Periodically compares a cache with the API server until the signal aborts. Never rejects. */
-export async function keepChecking<T extends Cacheable>(
+export async function runCacheCheckLoop<T extends Cacheable>(
   cache: CheckedCache<T>,
-  how: CacheCheck,
+  options: CacheCheck,
   {
     signal,
     isReady,
@@ -47,15 +47,15 @@ export async function keepChecking<T extends Cacheable>(
 ): Promise<void> {
   while (!signal.aborted) {
     try {
-      await sleep(how.everyMs * (0.9 + Math.random() / 5), undefined, { signal });
-      if (isReady()) await check(cache, how, signal);
+      await sleep(options.everyMs * (0.9 + Math.random() / 5), undefined, { signal });
+      if (isReady()) await checkCacheOnce(cache, options, signal);
     } catch (error) {
       if (!signal.aborted) onError?.(error);
     }
   }
 }
 
-async function check<T extends Cacheable>(
+async function checkCacheOnce<T extends Cacheable>(
   cache: CheckedCache<T>,
   { graceMs = GRACE_MS, onRepair }: CacheCheck,
   signal: AbortSignal,
@@ -64,10 +64,10 @@ async function check<T extends Cacheable>(
   const { items, version } = await listVersions(cache, signal);
   // Give in-flight watch events time to arrive.
   await sleep(graceMs, undefined, { signal });
-  const { missed, left, isSetBack } = store.compare(items, version);
-  for (const object of left) store.remove(object, version);
-  if (isSetBack) cache.setBack();
-  if (isSetBack || missed.length > MAX_READ) await cache.list(signal);
+  const { missed, removed, isRolledBack } = store.compare(items, version);
+  for (const object of removed) store.remove(object, version);
+  if (isRolledBack) cache.onStorageRollback();
+  if (isRolledBack || missed.length > MAX_READ) await cache.list(signal);
   else {
     for (const { namespace, name, uid } of missed) {
       const key = { ...type, name, ...(namespace !== undefined && { namespace }) };
@@ -76,8 +76,8 @@ async function check<T extends Cacheable>(
       if (live !== undefined && live.metadata.uid === uid) store.set(live);
     }
   }
-  const repaired = [...left.map(({ metadata }) => metadata), ...missed];
-  if (repaired.length > 0) onRepair?.(repaired.map(({ namespace, name }) => keyOf(namespace, name)));
+  const repaired = [...removed.map(({ metadata }) => metadata), ...missed];
+  if (repaired.length > 0) onRepair?.(repaired.map(({ namespace, name }) => objectStoreKey(namespace, name)));
 }
 
 /**
@@ -87,8 +87,8 @@ async function check<T extends Cacheable>(
 async function listVersions<T extends Cacheable>(
   { kube, type, selected, latest }: CheckedCache<T>,
   signal: AbortSignal,
-): Promise<{ items: Listed[]; version: string }> {
-  const items: Listed[] = [];
+): Promise<{ items: ListedVersion[]; version: string }> {
+  const items: ListedVersion[] = [];
   let version = '';
   const from = latest();
   const since =

@@ -45,19 +45,21 @@ export interface ListOptions extends CallOptions {
 }
 
 /** Extracts the timeout and the abort signal. */
-export const callOf = (options: CallOptions | undefined): Pick<RawRequest, 'signal' | 'timeoutMs'> => ({
+export const pickCallOptions = (
+  options: CallOptions | undefined,
+): Pick<RawRequest, 'signal' | 'timeoutMs'> => ({
   ...(options?.signal !== undefined && { signal: options.signal }),
   ...(options?.timeoutMs !== undefined && { timeoutMs: options.timeoutMs }),
 });
 
-export const writeQuery = (options: WriteOptions | undefined): Record<string, string | undefined> => ({
+export const buildWriteQuery = (options: WriteOptions | undefined): Record<string, string | undefined> => ({
   fieldManager: options?.fieldManager ?? 'drover',
   fieldValidation: options?.fieldValidation,
   dryRun: options?.dryRun === true ? 'All' : undefined,
 });
 
 /** Builds the query parameters of a list or watch. */
-export const selectionQuery = (
+export const buildListQuery = (
   options: ListOptions | undefined,
 ): Record<string, string | number | undefined> => ({
   labelSelector: options?.labelSelector,
@@ -68,7 +70,7 @@ export const selectionQuery = (
   resourceVersionMatch: options?.resourceVersionMatch,
 });
 
-export function deleteBody(options: DeleteOptions | undefined): object {
+export function buildDeleteBody(options: DeleteOptions | undefined): object {
   const preconditions = {
     ...(options?.uid !== undefined && { uid: options.uid }),
     ...(options?.resourceVersion !== undefined && { resourceVersion: options.resourceVersion }),

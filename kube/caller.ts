@@ -8,7 +8,7 @@ import type { KubeClient } from './client.js';
  * The permission that a caller needs: a verb on a resource in all namespaces, on one object or its subresource, or on a
  * non-resource URL.
  */
-export type Access =
+export type CallerPermission =
   | {
       resourceAttributes: {
         group: string;
@@ -51,7 +51,7 @@ export interface TokenPod {
  * @returns undefined if the token has another audience or is not bound to a pod
  * @throws KubeError if the request to the API server fails
  */
-export async function reviewPod(
+export async function reviewPodToken(
   kube: Pick<KubeClient, 'create'>,
   token: string,
   audience: string,
@@ -65,8 +65,8 @@ export async function reviewPod(
   const user = status?.user?.username;
   const pod = status?.user?.extra?.['authentication.kubernetes.io/pod-name']?.[0];
   // An API server without audience support would accept any token.
-  const isForUs = status?.authenticated === true && status.audiences?.includes(audience) === true;
-  return isForUs && user !== undefined && pod !== undefined ? { user, pod } : undefined;
+  const hasAudience = status?.authenticated === true && status.audiences?.includes(audience) === true;
+  return hasAudience && user !== undefined && pod !== undefined ? { user, pod } : undefined;
 }
 
 /**
@@ -80,9 +80,10 @@ export async function reviewPod(
 export async function reviewCaller(
   kube: Pick<KubeClient, 'create'>,
   token: string | undefined,
-  { access, words, audience }: { access: Access; words: string; audience?: string },
+  { access, action, audience }: { access: CallerPermission; action: string; audience?: string },
 ): Promise<CallerReview> {
-  if (token === undefined) return unknown('a Kubernetes token is required; send Authorization: Bearer TOKEN');
+  if (token === undefined)
+    return unauthenticated('a Kubernetes token is required; send Authorization: Bearer TOKEN');
   const { status } = await kube.create<TokenReview>({
     apiVersion: 'authentication.k8s.io/v1',
     kind: 'TokenReview',
@@ -93,9 +94,9 @@ export async function reviewCaller(
   const name = user?.username ?? '';
   // A blank user name would be authorized by its groups alone. An API server without audience support would accept any
   // token.
-  const isForUs = audience === undefined || status?.audiences?.includes(audience) === true;
-  if (status?.authenticated !== true || user === undefined || name.trim() === '' || !isForUs)
-    return unknown('the cluster did not accept this token');
+  const hasAudience = audience === undefined || status?.audiences?.includes(audience) === true;
+  if (status?.authenticated !== true || user === undefined || name.trim() === '' || !hasAudience)
+    return unauthenticated('the cluster did not accept this token');
   const review = await kube.create<SubjectAccessReview>({
     apiVersion: 'authorization.k8s.io/v1',
     kind: 'SubjectAccessReview',
@@ -110,10 +111,10 @@ export async function reviewCaller(
   });
   return review.status?.allowed === true
     ? { kind: 'allowed', user: name }
-    : { kind: 'refused', status: 403, message: `"${name}" is not allowed to ${words}` };
+    : { kind: 'refused', status: 403, message: `"${name}" is not allowed to ${action}` };
 }
 
-const unknown = (message: string): CallerReview => ({ kind: 'refused', status: 401, message });
+const unauthenticated = (message: string): CallerReview => ({ kind: 'refused', status: 401, message });
 
 /**
  * Authorizes callers that have `get` permission on the path as an RBAC non-resource URL, as the API server does for its
@@ -124,5 +125,5 @@ export const authorizePaths =
   ({ token, path }: { token: string | undefined; path: string }): Promise<CallerReview> =>
     reviewCaller(kube, token, {
       access: { nonResourceAttributes: { path, verb: 'get' } },
-      words: `get the non-resource URL ${path}`,
+      action: `get the non-resource URL ${path}`,
     });

@@ -9,23 +9,23 @@ export const CLAIM_CONFIG_MAP = 'drover-claim';
 type ConfigMap = KubeObject & { data?: Record<string, string> };
 
 /** Reads and writes the claim tokens, newest first. */
-export function createClaimWords(options: { kube: KubeClient; namespace: string }): {
+export function createClaimTokenStore(options: { kube: KubeClient; namespace: string }): {
   read(): Promise<readonly string[]>;
   write(words: readonly string[]): Promise<boolean>;
 } {
   const { kube, namespace } = options;
   const key = { apiVersion: 'v1', kind: 'ConfigMap', namespace, name: CLAIM_CONFIG_MAP };
   let seen: ConfigMap | undefined;
-  const wordsOf = (found: ConfigMap | undefined): string[] =>
+  const parseTokens = (found: ConfigMap | undefined): string[] =>
     (found?.data?.['words'] ?? '').split(' ').filter((word) => word !== '');
 
   return {
     async read() {
       seen = await kube.get<ConfigMap>(key);
-      return wordsOf(seen);
+      return parseTokens(seen);
     },
-    async write(said) {
-      const words = said.join(' ');
+    async write(tokens) {
+      const words = tokens.join(' ');
       try {
         seen =
           seen === undefined
@@ -49,5 +49,5 @@ export function createClaimWords(options: { kube: KubeClient; namespace: string 
  * Whether an error means that the installation, possibly from an earlier release, is not permitted to store its claim
  * tokens.
  */
-export const mayNotKeepWords = (error: unknown): boolean =>
+export const isClaimStoreUnavailable = (error: unknown): boolean =>
   error instanceof KubeError && [403, 404].includes(error.code);

@@ -1,4 +1,10 @@
-import { callOf, collectionOf, deleteBody, selectionQuery, writeQuery } from './call-options.js';
+import {
+  pickCallOptions,
+  collectionOf,
+  buildDeleteBody,
+  buildListQuery,
+  buildWriteQuery,
+} from './call-options.js';
 import type { CallOptions, WriteOptions, DeleteOptions, ListOptions } from './call-options.js';
 import { createDiscovery } from './discovery.js';
 import type { Discovery, ResolveOptions, ResourceType } from './discovery.js';
@@ -92,23 +98,23 @@ export interface KubeClient {
 
 export function createEndpointClient(endpoint: Endpoint, options?: TransportOptions): KubeClient {
   const transport = createTransport(endpoint, options);
-  return build(transport, createDiscovery(transport), {});
+  return buildClient(transport, createDiscovery(transport), {});
 }
 
 /** Creates a transport for an API that is proxied under a path of another transport. */
-function below(
+function createProxiedTransport(
   transport: Transport,
   path: string,
   options: { name: string; headers: Record<string, string | string[]> },
 ): Transport {
   const clock = createServerClock();
-  const there = (raw: RawRequest): RawRequest => ({
+  const toProxiedRequest = (raw: RawRequest): RawRequest => ({
     ...raw,
     clock,
     path: path + raw.path,
     headers: { ...options.headers, ...raw.headers },
   });
-  const named = (error: unknown): unknown => {
+  const prefixError = (error: unknown): unknown => {
     // Callers that get an object rely on an unwrapped NotFound.
     if (!(error instanceof KubeError) || error.code === 404) return error;
     const { code, reason, retryAfterMs, details } = error;
@@ -124,21 +130,26 @@ function below(
     server: transport.server + path,
     now: () => clock.now(),
     json: <T>(raw: RawRequest) =>
-      transport.json<T>(there(raw)).catch((error: unknown) => {
-        throw named(error);
+      transport.json<T>(toProxiedRequest(raw)).catch((error: unknown) => {
+        throw prefixError(error);
       }),
     sized: <T>(raw: RawRequest) =>
-      transport.sized<T>(there(raw)).catch((error: unknown) => {
-        throw named(error);
+      transport.sized<T>(toProxiedRequest(raw)).catch((error: unknown) => {
+        throw prefixError(error);
       }),
     stream: (raw) =>
-      transport.stream(there(raw)).catch((error: unknown) => {
-        throw named(error);
+      transport.stream(toProxiedRequest(raw)).catch((error: unknown) => {
+        throw prefixError(error);
       }),
   };
 }
 
-function headersOf({ user, groups, uid, extra = {} }: Impersonation): Record<string, string | string[]> {
+function impersonationHeaders({
+  user,
+  groups,
+  uid,
+  extra = {},
+}: Impersonation): Record<string, string | string[]> {
   if (user.trim() === '') throw new Error('impersonation requires a non-empty user name');
   return {
     'impersonate-user': user,
@@ -148,28 +159,32 @@ function headersOf({ user, groups, uid, extra = {} }: Impersonation): Record<str
   };
 }
 
-function build(
+function buildClient(
   transport: Transport,
   discovery: Discovery,
   identity: Record<string, string | string[]>,
 ): KubeClient {
-  const reach = createReach(transport, discovery, identity);
+  const requester = createRequester(transport, discovery, identity);
   return {
     server: transport.server,
     now: () => transport.now(),
     resolve: (apiVersion, kind, options) => discovery.resolve(apiVersion, kind, options),
-    ...readsOf(reach),
-    ...writesOf(reach),
-    as: (impersonation) => build(transport, discovery, { ...identity, ...headersOf(impersonation) }),
+    ...createReadMethods(requester),
+    ...createWriteMethods(requester),
+    as: (impersonation) =>
+      buildClient(transport, discovery, { ...identity, ...impersonationHeaders(impersonation) }),
     behind(path, { name, as }) {
-      const there = below(transport, path, { name, headers: { ...identity, ...headersOf(as) } });
-      return build(there, createDiscovery(there), {});
+      const proxied = createProxiedTransport(transport, path, {
+        name,
+        headers: { ...identity, ...impersonationHeaders(as) },
+      });
+      return buildClient(proxied, createDiscovery(proxied), {});
     },
   };
 }
 
 /** Identifies a collection or an object in the API. */
-interface Place {
+interface ResourceLocation {
   apiVersion: string;
   kind: string;
   namespace?: string;
@@ -177,26 +192,31 @@ interface Place {
 }
 
 /** Sends requests as one identity. */
-interface Reach {
+interface Requester {
   identity: Record<string, string | string[]>;
   transport: Transport;
-  pathOf: (place: Place, subresource?: string) => Promise<string>;
+  pathOf: (location: ResourceLocation, subresource?: string) => Promise<string>;
   json: <T>(raw: RawRequest) => Promise<T>;
   /** Sends a request to the API path of a kind. */
-  at: <T>(place: Place, request: Omit<RawRequest, 'path'>, subresource?: string) => Promise<T>;
+  at: <T>(location: ResourceLocation, request: Omit<RawRequest, 'path'>, subresource?: string) => Promise<T>;
 }
 
-function createReach(transport: Transport, discovery: Discovery, identity: Reach['identity']): Reach {
-  const json: Reach['json'] = (raw) => transport.json({ ...raw, headers: { ...identity, ...raw.headers } });
+function createRequester(
+  transport: Transport,
+  discovery: Discovery,
+  identity: Requester['identity'],
+): Requester {
+  const json: Requester['json'] = (raw) =>
+    transport.json({ ...raw, headers: { ...identity, ...raw.headers } });
 
-  async function pathOf(place: Place, subresource?: string): Promise<string> {
-    const type = await discovery.resolve(place.apiVersion, place.kind);
+  async function pathOf(location: ResourceLocation, subresource?: string): Promise<string> {
+    const type = await discovery.resolve(location.apiVersion, location.kind);
     const root = type.apiVersion.includes('/') ? `/apis/${type.apiVersion}` : `/api/${type.apiVersion}`;
     const scope =
-      type.namespaced && place.namespace !== undefined
-        ? `/namespaces/${encodeURIComponent(place.namespace)}`
+      type.namespaced && location.namespace !== undefined
+        ? `/namespaces/${encodeURIComponent(location.namespace)}`
         : '';
-    const name = place.name === undefined ? '' : `/${encodeURIComponent(place.name)}`;
+    const name = location.name === undefined ? '' : `/${encodeURIComponent(location.name)}`;
     return `${root}${scope}/${type.plural}${name}${subresource === undefined ? '' : `/${subresource}`}`;
   }
 
@@ -205,14 +225,18 @@ function createReach(transport: Transport, discovery: Discovery, identity: Reach
     transport,
     pathOf,
     json,
-    async at<T>(place: Place, request: Omit<RawRequest, 'path'>, subresource?: string): Promise<T> {
-      const path = await pathOf(place, subresource);
+    async at<T>(
+      location: ResourceLocation,
+      request: Omit<RawRequest, 'path'>,
+      subresource?: string,
+    ): Promise<T> {
+      const path = await pathOf(location, subresource);
       try {
         return await json<T>({ ...request, path });
       } catch (error) {
         // The discovery cache may be stale. If the kind no longer exists, this throws KindNotFound.
         if (error instanceof KubeError && error.reason === 'UnknownPath') {
-          await discovery.resolve(place.apiVersion, place.kind, { anew: true });
+          await discovery.resolve(location.apiVersion, location.kind, { refresh: true });
         }
         throw error;
       }
@@ -220,17 +244,17 @@ function createReach(transport: Transport, discovery: Discovery, identity: Reach
   };
 }
 
-function readsOf({
+function createReadMethods({
   identity,
   transport,
   pathOf,
   json,
   at,
-}: Reach): Pick<KubeClient, 'get' | 'list' | 'watch' | 'raw' | 'text'> {
+}: Requester): Pick<KubeClient, 'get' | 'list' | 'watch' | 'raw' | 'text'> {
   return {
     async get(key, options) {
       try {
-        return await at(key, { method: 'GET', ...callOf(options) });
+        return await at(key, { method: 'GET', ...pickCallOptions(options) });
       } catch (error) {
         if (isNotFound(error)) return undefined;
         throw error;
@@ -242,10 +266,10 @@ function readsOf({
       >({
         method: 'GET',
         path: await pathOf(collectionOf(type, options)),
-        query: selectionQuery(options),
+        query: buildListQuery(options),
         headers: { ...identity, ...(options?.metadataOnly === true && { accept: METADATA_LIST }) },
         ...(options?.maxBytes !== undefined && { maxBytes: options.maxBytes }),
-        ...callOf(options),
+        ...pickCallOptions(options),
       });
       // An empty metadata list has null items.
       return { ...page, items: page.items ?? [], bytes };
@@ -258,7 +282,7 @@ function readsOf({
         method: 'GET',
         path: await pathOf(collectionOf(type, options)),
         query: {
-          ...selectionQuery(options),
+          ...buildListQuery(options),
           watch: true,
           allowWatchBookmarks: true,
           timeoutSeconds: options.timeoutSeconds ?? 290,
@@ -285,16 +309,21 @@ function readsOf({
   };
 }
 
-function writesOf({ at }: Reach): Pick<KubeClient, 'create' | 'replace' | 'patch' | 'delete'> {
+function createWriteMethods({ at }: Requester): Pick<KubeClient, 'create' | 'replace' | 'patch' | 'delete'> {
   return {
     async create(object, options) {
-      const { name: _, ...place } = keyOf(object);
-      return at(place, { method: 'POST', query: writeQuery(options), body: object, ...callOf(options) });
+      const { name: _, ...location } = keyOf(object);
+      return at(location, {
+        method: 'POST',
+        query: buildWriteQuery(options),
+        body: object,
+        ...pickCallOptions(options),
+      });
     },
     async replace(object, options) {
       return at(
         keyOf(object),
-        { method: 'PUT', query: writeQuery(options), body: object, ...callOf(options) },
+        { method: 'PUT', query: buildWriteQuery(options), body: object, ...pickCallOptions(options) },
         options?.subresource,
       );
     },
@@ -303,17 +332,17 @@ function writesOf({ at }: Reach): Pick<KubeClient, 'create' | 'replace' | 'patch
         key,
         {
           method: 'PATCH',
-          query: { ...writeQuery(options), ...(options.force === true && { force: true }) },
+          query: { ...buildWriteQuery(options), ...(options.force === true && { force: true }) },
           body: patch,
           contentType: PATCH_TYPES[options.kind],
-          ...callOf(options),
+          ...pickCallOptions(options),
         },
         options.subresource,
       );
     },
     async delete(key, options) {
       try {
-        await at(key, { method: 'DELETE', body: deleteBody(options), ...callOf(options) });
+        await at(key, { method: 'DELETE', body: buildDeleteBody(options), ...pickCallOptions(options) });
         return true;
       } catch (error) {
         if (isNotFound(error)) return false;

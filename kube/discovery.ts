@@ -12,7 +12,7 @@ export interface ResourceType {
 
 export interface ResolveOptions {
   /** Bypasses the cache, for a kind whose CRD was just created or deleted. */
-  anew?: true;
+  refresh?: true;
 }
 
 /** Finds the resource of a kind. */
@@ -64,7 +64,7 @@ export function createDiscovery(transport: Transport): Discovery {
 
   return {
     async resolve(apiVersion, kind, options) {
-      const known = options?.anew === true ? undefined : groups.get(apiVersion);
+      const known = options?.refresh === true ? undefined : groups.get(apiVersion);
       let type = (await (known?.types ?? load(apiVersion))).get(kind);
       if (type === undefined && known !== undefined && Date.now() - known.at > NEGATIVE_TTL_MS) {
         type = (await load(apiVersion)).get(kind);

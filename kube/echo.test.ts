@@ -1,30 +1,32 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { withoutEcho } from './echo.js';
+import { redactEchoedValues } from './echo.js';
 
 const SECRET = 'c2VjcmV0'.repeat(200_000);
 
 it('replaces a large value echoed by the API server with its size, and keeps the rest of the message', () => {
   const raw = [...Buffer.from(SECRET.slice(0, 100_000))].map((byte) => `0x${byte.toString(16)}`).join(', ');
-  const message = withoutEcho(
+  const message = redactEchoedValues(
     `ControllerRevision.apps "large-1" is invalid: data: Invalid value: runtime.RawExtension{Raw:[]uint8{${raw}}, Object:runtime.Object(nil)}: field is immutable`,
   );
   expect(message).toMatch(
     /^ControllerRevision\.apps "large-1" is invalid: data: Invalid value: runtime\.RawExtension\(\d+ characters\): field is immutable$/,
   );
-  const quoted = withoutEcho(
+  const quoted = redactEchoedValues(
     `ConfigMap "a" is invalid: [data[k]: Invalid value: "${SECRET}": too long, metadata.name: Invalid value: "A_b": must be lower case]`,
   );
   expect(quoted).toBe(
     `ConfigMap "a" is invalid: [data[k]: Invalid value: (${SECRET.length + 2} characters): too long, metadata.name: Invalid value: "A_b": must be lower case]`,
   );
-  expect(withoutEcho(`cannot read: {"data": {"k": "${SECRET}`)).toMatch(/^cannot read: \(\d+ characters\)$/);
+  expect(redactEchoedValues(`cannot read: {"data": {"k": "${SECRET}`)).toMatch(
+    /^cannot read: \(\d+ characters\)$/,
+  );
 });
 
 it('leaves short messages and lists of errors unchanged', () => {
   const list = Array.from({ length: 10 }, (_, index) => `spec.items[${index}].name: Required value: name it`);
   for (const text of ['not found', `X "y" is invalid: [${list.join(', ')}]`]) {
-    expect(withoutEcho(text)).toBe(text);
+    expect(redactEchoedValues(text)).toBe(text);
   }
 });
 
@@ -35,11 +37,11 @@ it('bounds the length of any message', () => {
         maxLength: 60,
       }),
       (parts) => {
-        expect(withoutEcho(parts.join('')).length).toBeLessThanOrEqual(4100);
+        expect(redactEchoedValues(parts.join('')).length).toBeLessThanOrEqual(4100);
       },
     ),
   );
-  expect(withoutEcho('{'.repeat(3_000_000)).length).toBeLessThan(4100);
+  expect(redactEchoedValues('{'.repeat(3_000_000)).length).toBeLessThan(4100);
 });
 
 it.each([
@@ -69,11 +71,11 @@ it.each([
     'a list item has no name',
   ],
 ])('removes %s', (_what, message, clean) => {
-  expect(withoutEcho(message)).toBe(clean);
+  expect(redactEchoedValues(message)).toBe(clean);
 });
 
 it('leaves other messages unchanged', () => {
   const message =
     'Service "s" is invalid: spec.ports[0].port: Invalid value: -1: must be between 1 and 65535';
-  expect(withoutEcho(message)).toBe(message);
+  expect(redactEchoedValues(message)).toBe(message);
 });

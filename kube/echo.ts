@@ -7,32 +7,32 @@
 const MAX_ECHO = 256;
 /** Maximum message length. The end of a longer message is kept because it states the error. */
 const MAX_MESSAGE = 4000;
-const END = 500;
+const TAIL_LENGTH = 500;
 
 /**
  * Removes the objects of rejected patches from a message, and replaces every long quoted or braced value with its size.
  */
-export function withoutEcho(text: string): string {
-  const message = withoutPatched(text);
+export function redactEchoedValues(text: string): string {
+  const message = redactPatchedObject(text);
   if (message.length <= MAX_ECHO) return message;
   let kept = '';
   let at = 0;
-  for (const { start, end } of valuesIn(message)) {
+  for (const { start, end } of findValueSpans(message)) {
     if (end - start <= MAX_ECHO || start < at) continue;
     kept += message.slice(at, start) + sizeText(end - start);
     at = end;
   }
   kept += message.slice(at);
   if (kept.length <= MAX_MESSAGE) return kept;
-  const left = kept.length - MAX_MESSAGE;
-  return `${kept.slice(0, MAX_MESSAGE - END)}… ${sizeText(left)} …${kept.slice(-END)}`;
+  const omitted = kept.length - MAX_MESSAGE;
+  return `${kept.slice(0, MAX_MESSAGE - TAIL_LENGTH)}… ${sizeText(omitted)} …${kept.slice(-TAIL_LENGTH)}`;
 }
 
 /**
  * If a patch does not match the schema, the API server echoes the whole resulting object, however short, including all
  * data of a Secret. For a value of the wrong type, it echoes the value.
  */
-function withoutPatched(text: string): string {
+function redactPatchedObject(text: string): string {
   const quoted = /^(\s*"" is invalid: patch: )?Invalid value: "(?:[^"\\]|\\.)*": /s.exec(text);
   if (quoted !== null) {
     const rest = text.slice(quoted[0].length);
@@ -55,7 +55,7 @@ interface Span {
  * Finds quoted strings and braced values, outer before inner. Uses a single pass because the text can be megabytes
  * long.
  */
-function valuesIn(text: string): Span[] {
+function findValueSpans(text: string): Span[] {
   const found: Span[] = [];
   const open: number[] = [];
   let quote: number | undefined;

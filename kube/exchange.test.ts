@@ -1,8 +1,8 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { Exchange } from './exchange.js';
-import { subjectOf } from './exchange.js';
+import type { KubeRequestRecord } from './exchange.js';
+import { classifyKubeRequest } from './exchange.js';
 import { createTransport } from './transport.js';
 
 it.each([
@@ -31,12 +31,14 @@ it.each([
   ['GET', '/apis/batch/v1', 'get', 'none'],
   ['GET', '/readyz', 'get', 'none'],
 ] as const)('maps %s %s to %s %s', (method, path, verb, resource) => {
-  expect(subjectOf({ method, path })).toEqual({ verb, resource });
+  expect(classifyKubeRequest({ method, path })).toEqual({ verb, resource });
 });
 
 it('distinguishes a watch from a list', () => {
-  expect(subjectOf({ method: 'GET', path: '/api/v1/pods', query: { watch: true } }).verb).toBe('watch');
-  expect(subjectOf({ method: 'GET', path: '/api/v1/pods', query: { limit: 5 } }).verb).toBe('list');
+  expect(classifyKubeRequest({ method: 'GET', path: '/api/v1/pods', query: { watch: true } }).verb).toBe(
+    'watch',
+  );
+  expect(classifyKubeRequest({ method: 'GET', path: '/api/v1/pods', query: { limit: 5 } }).verb).toBe('list');
 });
 
 let url = '';
@@ -56,20 +58,20 @@ afterAll(() => {
 });
 
 it('reports successful, rejected, unreachable and aborted requests', async () => {
-  const seen: Exchange[] = [];
+  const seen: KubeRequestRecord[] = [];
   const transportTo = (address: string) =>
     createTransport(
       { server: address, authenticate: () => Promise.resolve({ headers: {}, dispatcher: undefined }) },
       { onExchange: (exchange) => seen.push(exchange) },
     );
-  const there = transportTo(url);
-  await there.json({ method: 'GET', path: '/api/v1/namespaces/a/pods/fine' });
-  await expect(there.json({ method: 'GET', path: '/api/v1/namespaces/a/pods/busy' })).rejects.toThrow();
+  const transport = transportTo(url);
+  await transport.json({ method: 'GET', path: '/api/v1/namespaces/a/pods/fine' });
+  await expect(transport.json({ method: 'GET', path: '/api/v1/namespaces/a/pods/busy' })).rejects.toThrow();
   await expect(
     transportTo('http://127.0.0.1:1').json({ method: 'POST', path: '/api/v1/namespaces/a/pods', body: {} }),
   ).rejects.toThrow(/cannot be reached/);
   const cancelled = AbortSignal.abort(new Error('no longer wanted'));
-  await expect(there.json({ method: 'GET', path: '/api/v1/pods', signal: cancelled })).rejects.toThrow(
+  await expect(transport.json({ method: 'GET', path: '/api/v1/pods', signal: cancelled })).rejects.toThrow(
     'no longer wanted',
   );
   expect(seen.map(({ verb, code }) => `${verb} ${code}`)).toEqual([

@@ -2,7 +2,7 @@
 export type RequestVerb = 'get' | 'list' | 'watch' | 'create' | 'update' | 'patch' | 'delete';
 
 /** One API server request and its response, for metrics. */
-export interface Exchange {
+export interface KubeRequestRecord {
   verb: RequestVerb;
   /**
    * For example `pods`, `jobs.batch` or `pods/log`. `none` for non-resource requests such as discovery and readiness.
@@ -15,36 +15,40 @@ export interface Exchange {
 }
 
 /** Called for every request, including failed ones and retries. */
-export type OnExchange = (exchange: Exchange) => void;
+export type KubeRequestObserver = (exchange: KubeRequestRecord) => void;
 
 const VERBS = { POST: 'create', PUT: 'update', PATCH: 'patch', DELETE: 'delete' } as const;
 /** Subresources of a Namespace. Any other path segment after a namespace's name is a resource in that namespace. */
-const OF_NAMESPACES: ReadonlySet<string | undefined> = new Set([undefined, 'status', 'finalize']);
+const NAMESPACE_SUBRESOURCES: ReadonlySet<string | undefined> = new Set([undefined, 'status', 'finalize']);
 
 /** The parts of a request that determine its verb and resource. */
-interface Asked {
+interface RequestTarget {
   method: 'GET' | keyof typeof VERBS;
   path: string;
   query?: Record<string, string | number | boolean | undefined>;
 }
 
 /** Derives a request's verb and resource, without object or namespace names. */
-export function subjectOf({ method, path, query }: Asked): Pick<Exchange, 'verb' | 'resource'> {
+export function classifyKubeRequest({
+  method,
+  path,
+  query,
+}: RequestTarget): Pick<KubeRequestRecord, 'verb' | 'resource'> {
   const [, root, ...parts] = path.split('/');
   const isGroup = root === 'apis';
   // `/api/v1/…` and `/apis/GROUP/VERSION/…`.
   const rest = isGroup ? parts.slice(2) : root === 'api' ? parts.slice(1) : [];
-  const inside = rest[0] === 'namespaces' && !OF_NAMESPACES.has(rest[2]) ? rest.slice(2) : rest;
+  const inside = rest[0] === 'namespaces' && !NAMESPACE_SUBRESOURCES.has(rest[2]) ? rest.slice(2) : rest;
   const [plural = '', name, subresource] = inside;
   const group = isGroup ? `.${parts[0]}` : '';
   const part = subresource === undefined ? '' : `/${subresource}`;
   return {
-    verb: method === 'GET' ? readOf(plural !== '' && name === undefined, query) : VERBS[method],
+    verb: method === 'GET' ? readVerb(plural !== '' && name === undefined, query) : VERBS[method],
     resource: plural === '' ? 'none' : `${plural}${group}${part}`,
   };
 }
 
-function readOf(isOfMany: boolean, query: Asked['query']): RequestVerb {
+function readVerb(isCollection: boolean, query: RequestTarget['query']): RequestVerb {
   if (query?.watch === true || query?.watch === 'true') return 'watch';
-  return isOfMany ? 'list' : 'get';
+  return isCollection ? 'list' : 'get';
 }

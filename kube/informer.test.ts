@@ -26,8 +26,8 @@ it('a consistency check detects an etcd restore even after the resourceVersion h
     kind: 'ConfigMap',
     check: { everyMs: 30, graceMs: 5, onRepair: (objects) => repaired.push(...objects) },
   });
-  const ending = new AbortController();
-  const running = informer.run(ending.signal);
+  const controller = new AbortController();
+  const running = informer.run(controller.signal);
   await informer.whenSynced();
   Object.assign(server, { version: '130', items: [configMap('undone', '90'), configMap('same', '50')] });
   await expect.poll(() => informer.get('shop', 'undone')?.metadata.resourceVersion).toBe('90');
@@ -35,6 +35,6 @@ it('a consistency check detects an etcd restore even after the resourceVersion h
   // Older resource versions are ignored again.
   informer.learn(configMap('undone', '80'));
   expect(informer.get('shop', 'undone')?.metadata.resourceVersion).toBe('90');
-  ending.abort();
+  controller.abort();
   await running;
 });

@@ -1,10 +1,10 @@
 import type { Backoff } from '../api/core/backoff.js';
-import { keepChecking } from './cache-check.js';
+import { runCacheCheckLoop } from './cache-check.js';
 import type { CacheCheck, CheckedCache } from './cache-check.js';
 import type { KubeClient } from './client.js';
 import { KubeError } from './error.js';
-import { isExpired, listAndWatch } from './list-and-watch.js';
-import { createObjectStore, isNewer } from './object-store.js';
+import { isResourceVersionExpired, listAndWatch } from './list-and-watch.js';
+import { createObjectStore, isNewerResourceVersion } from './object-store.js';
 import type { Cacheable, Change } from './object-store.js';
 import { listPages } from './pages.js';
 import type { WatchEvent } from './watch.js';
@@ -44,7 +44,7 @@ export interface InformerOptions<T extends Cacheable> {
   /** Called for failed lists, watches and checks. */
   onError?: (error: unknown) => void;
   /** Called after every complete list and every watch event. An idle server sends a bookmark about once a minute. */
-  onHeard?: (by: 'list' | 'watch') => void;
+  onActivity?: (by: 'list' | 'watch') => void;
   /** Initial and maximum retry delay, in milliseconds (default 200 and 10,000). */
   backoff?: Backoff;
   /** Periodically compares the cache with the API server. Without it, a lost event goes undetected. */
@@ -53,9 +53,9 @@ export interface InformerOptions<T extends Cacheable> {
 
 export function createInformer<T extends Cacheable>(options: InformerOptions<T>): Informer<T> {
   const { apiVersion, kind, onError, check } = options;
-  const store = createObjectStore<T>({ apiVersion, kind, trim: options.trim ?? withoutManagers });
+  const store = createObjectStore<T>({ apiVersion, kind, trim: options.trim ?? dropManagedFields });
   const synced = createLatch();
-  const mirror = createMirror(options, store, synced.open);
+  const reflector = createReflector(options, store, synced.open);
   return {
     apiVersion,
     kind,
@@ -74,8 +74,8 @@ export function createInformer<T extends Cacheable>(options: InformerOptions<T>)
       const checking =
         check === undefined
           ? undefined
-          : keepChecking(mirror, check, { signal, isReady: synced.isOpen, onError });
-      await mirror.follow(signal);
+          : runCacheCheckLoop(reflector, check, { signal, isReady: synced.isOpen, onError });
+      await reflector.follow(signal);
       await checking;
     },
   };
@@ -102,17 +102,17 @@ function createLatch(): Latch {
 }
 
 /** Keeps a store in sync with the API server. */
-interface StoreMirror<T extends Cacheable> extends CheckedCache<T> {
+interface Reflector<T extends Cacheable> extends CheckedCache<T> {
   /** Lists and watches until the signal aborts. */
   follow: (signal: AbortSignal) => Promise<void>;
 }
 
 /** @param onListed called after every complete list */
-function createMirror<T extends Cacheable>(
+function createReflector<T extends Cacheable>(
   options: InformerOptions<T>,
-  store: StoreMirror<T>['store'],
+  store: Reflector<T>['store'],
   onListed: () => void,
-): StoreMirror<T> {
+): Reflector<T> {
   const { kube, apiVersion, kind, backoff = { minMs: 200, maxMs: 10_000 } } = options;
   const type = { apiVersion, kind };
   const selected = options.labelSelector === undefined ? {} : { labelSelector: options.labelSelector };
@@ -132,21 +132,21 @@ function createMirror<T extends Cacheable>(
     }
     store.keepOnly(present, version);
     latest = version;
-    options.onHeard?.('list');
+    options.onActivity?.('list');
     onListed();
     return { version };
   }
 
-  function take(event: WatchEvent<T>): void {
+  function applyEvent(event: WatchEvent<T>): void {
     const { resourceVersion } = event.object.metadata;
     latest = resourceVersion ?? latest;
     if (event.type === 'DELETED') store.remove(event.object, resourceVersion);
     else if (event.type !== 'BOOKMARK') store.set(event.object);
   }
 
-  function setBack(): void {
+  function handleRollback(): void {
     latest = undefined;
-    store.setBack();
+    store.markRolledBack();
   }
 
   /**
@@ -154,10 +154,10 @@ function createMirror<T extends Cacheable>(
    * and sends no events until it catches up. The changes in between would be lost. A restore restarts the server, which
    * ends the watch, so it is enough to check before resuming.
    */
-  async function refuseFuture(version: string, signal: AbortSignal): Promise<void> {
+  async function assertVersionNotAhead(version: string, signal: AbortSignal): Promise<void> {
     const { metadata } = await kube.list(type, { ...selected, limit: 1, metadataOnly: true, signal });
-    if (!isNewer(version, metadata.resourceVersion)) return;
-    setBack();
+    if (!isNewerResourceVersion(version, metadata.resourceVersion)) return;
+    handleRollback();
     throw new KubeError(
       `the API server's storage was rolled back from version ${version} to ${metadata.resourceVersion}`,
       { code: 410, reason: 'SetBack' },
@@ -168,17 +168,18 @@ function createMirror<T extends Cacheable>(
     const steps = listAndWatch({
       read: () => list(signal),
       watch: (version) => kube.watch<T>(type, { ...selected, resourceVersion: version, signal }),
-      resume: (version) => refuseFuture(version, signal),
-      goesOn: () => true,
+      resume: (version) => assertVersionNotAhead(version, signal),
+      shouldRetry: () => true,
       backoff,
       signal,
     });
     for await (const step of steps) {
       try {
         if (step.kind === 'event') {
-          options.onHeard?.('watch');
-          take(step.event);
-        } else if (step.kind === 'failed' && !isExpired(step.error)) options.onError?.(step.error);
+          options.onActivity?.('watch');
+          applyEvent(step.event);
+        } else if (step.kind === 'failed' && !isResourceVersionExpired(step.error))
+          options.onError?.(step.error);
       } catch (error) {
         // A handler that throws must not stop later events from being processed.
         options.onError?.(error);
@@ -186,10 +187,19 @@ function createMirror<T extends Cacheable>(
     }
   }
 
-  return { kube, type, selected, store, latest: () => latest, list, setBack, follow };
+  return {
+    kube,
+    type,
+    selected,
+    store,
+    latest: () => latest,
+    list,
+    onStorageRollback: handleRollback,
+    follow,
+  };
 }
 
-function withoutManagers<T extends Cacheable>(object: T): T {
+function dropManagedFields<T extends Cacheable>(object: T): T {
   const { managedFields: _, ...metadata } = object.metadata as T['metadata'] & { managedFields?: unknown };
   return { ...object, metadata };
 }

@@ -18,7 +18,7 @@ const CREDENTIALS_TTL_MS = 60_000;
 
 /** Creates a client for the current context of a kubeconfig. */
 export function createKubeClient(config: KubeConfig, options?: TransportOptions): KubeClient {
-  return createEndpointClient(endpointOf(config), options);
+  return createEndpointClient(createKubeconfigEndpoint(config), options);
 }
 
 /**
@@ -27,7 +27,7 @@ export function createKubeClient(config: KubeConfig, options?: TransportOptions)
  *
  * @throws Error if the kubeconfig has no current cluster.
  */
-export function endpointOf(config: KubeConfig): Endpoint {
+export function createKubeconfigEndpoint(config: KubeConfig): Endpoint {
   const cluster = config.getCurrentCluster();
   if (cluster === null) {
     throw new Error(
@@ -49,7 +49,7 @@ export function endpointOf(config: KubeConfig): Endpoint {
       credentials = {
         headers: context.getHeaders(),
         // Reuse the first dispatcher, because it holds the open connections.
-        dispatcher: known?.dispatcher ?? (await connectionsOf(config)) ?? context.getDispatcher(),
+        dispatcher: known?.dispatcher ?? (await createDirectDispatcher(config)) ?? context.getDispatcher(),
         until: Date.now() + CREDENTIALS_TTL_MS,
       };
       return credentials;
@@ -61,10 +61,10 @@ export function endpointOf(config: KubeConfig): Endpoint {
  * Creates a dispatcher with the kubeconfig's TLS settings and a longer keep-alive. Returns undefined if a proxy is
  * configured.
  */
-async function connectionsOf(config: KubeConfig): Promise<Dispatcher | undefined> {
-  const wanted: AgentOptions = {};
-  await config.applyToHTTPSOptions(wanted);
-  const options = config.createDispatcherOptions(config.getCurrentCluster(), wanted);
+async function createDirectDispatcher(config: KubeConfig): Promise<Dispatcher | undefined> {
+  const httpsOptions: AgentOptions = {};
+  await config.applyToHTTPSOptions(httpsOptions);
+  const options = config.createDispatcherOptions(config.getCurrentCluster(), httpsOptions);
   if (options.type !== 'agent') return undefined;
   const { ca, cert, key, pfx, passphrase, ...connect } = options.connect as AgentOptions;
   const secureContext = createSecureContext({

@@ -25,38 +25,38 @@ function script(
   watches: (WatchEvent<Item> | KubeError)[][],
   more: Partial<ListAndWatchOptions<Item, State>> = {},
 ) {
-  const asked: string[] = [];
-  const ending = new AbortController();
+  const requests: string[] = [];
+  const controller = new AbortController();
   const options: ListAndWatchOptions<Item, State> = {
     read: () => {
-      asked.push('read');
+      requests.push('read');
       const answer = reads.shift();
-      if (answer === undefined) ending.abort();
+      if (answer === undefined) controller.abort();
       return typeof answer === 'string'
         ? Promise.resolve({ version: answer })
         : Promise.reject(answer ?? new Error('aborted'));
     },
     // oxlint-disable-next-line typescript/require-await -- matches the client's signature
     async *watch(version) {
-      asked.push(version);
+      requests.push(version);
       const events = watches.shift();
-      if (events === undefined) ending.abort();
+      if (events === undefined) controller.abort();
       for (const one of events ?? []) {
         if (one instanceof KubeError) throw one;
         yield one;
       }
     },
     backoff: { minMs: 1, maxMs: 4 },
-    signal: ending.signal,
+    signal: controller.signal,
     ...more,
   };
-  return { asked, options };
+  return { asked: requests, options };
 }
 
 async function all(options: ListAndWatchOptions<Item, State>): Promise<string[]> {
-  const told: string[] = [];
-  for await (const step of listAndWatch(options)) told.push(describeStep(step));
-  return told;
+  const steps: string[] = [];
+  for await (const step of listAndWatch(options)) steps.push(describeStep(step));
+  return steps;
 }
 
 function describeStep(step: ListOrEvent<Item, State>): string {
@@ -72,26 +72,26 @@ function describeStep(step: ListOrEvent<Item, State>): string {
 
 describe('listAndWatch', () => {
   it('yields the state, then its changes, and reads again after each watch', async () => {
-    const { asked, options } = script(['1', '5'], [[event('2'), event('3')]]);
+    const { asked: requests, options } = script(['1', '5'], [[event('2'), event('3')]]);
     expect(await all(options)).toEqual(['read 1', 'event 2', 'event 3', 'read 5']);
-    expect(asked).toEqual(['read', '1', 'read', '5']);
+    expect(requests).toEqual(['read', '1', 'read', '5']);
   });
 
   it('resumes from the last version if the resume check passes', async () => {
     const resumed: string[] = [];
-    const { asked, options } = script(['1'], [[event('2')], [event('3'), broken]], {
+    const { asked: requests, options } = script(['1'], [[event('2')], [event('3'), broken]], {
       resume: (version) => {
         resumed.push(version);
         return Promise.resolve();
       },
     });
     expect(await all(options)).toEqual(['read 1', 'event 2', 'event 3', 'failed watch: disconnected']);
-    expect(asked).toEqual(['read', '1', '2', '3']);
+    expect(requests).toEqual(['read', '1', '2', '3']);
     expect(resumed).toEqual(['2', '3']);
   });
 
   it('reads again if the version has expired or the resume check fails', async () => {
-    const { asked, options } = script(['1', '7', '9'], [[expired], []], {
+    const { asked: requests, options } = script(['1', '7', '9'], [[expired], []], {
       resume: () => Promise.reject(expired),
     });
     expect(await all(options)).toEqual([
@@ -101,27 +101,27 @@ describe('listAndWatch', () => {
       'failed watch: too old',
       'read 9',
     ]);
-    expect(asked).toEqual(['read', '1', 'read', '7', 'read', '9']);
+    expect(requests).toEqual(['read', '1', 'read', '7', 'read', '9']);
   });
 
   it('starts from a known version without a read', async () => {
-    const { asked, options } = script([], [[event('6')]], { known: '5' });
+    const { asked: requests, options } = script([], [[event('6')]], { known: '5' });
     expect(await all(options)).toEqual(['event 6']);
-    expect(asked).toEqual(['5', 'read']);
+    expect(requests).toEqual(['5', 'read']);
   });
 
   it('yields transient failures and throws permanent ones', async () => {
     const { options } = script([broken, '1'], [[forbidden]]);
-    const told: string[] = [];
+    const steps: string[] = [];
     const seen = (async () => {
-      for await (const step of listAndWatch(options)) told.push(describeStep(step));
+      for await (const step of listAndWatch(options)) steps.push(describeStep(step));
     })();
     await expect(seen).rejects.toBe(forbidden);
-    expect(told).toEqual(['failed read: disconnected', 'read 1']);
+    expect(steps).toEqual(['failed read: disconnected', 'read 1']);
   });
 
   it('continues after any error that the caller accepts', async () => {
-    const { options } = script(['1'], [[forbidden]], { goesOn: () => true });
+    const { options } = script(['1'], [[forbidden]], { shouldRetry: () => true });
     expect(await all(options)).toEqual(['read 1', 'failed watch: forbidden']);
   });
 
@@ -143,16 +143,16 @@ describe('listAndWatch', () => {
   });
 
   it('returns without an error when aborted during a backoff', async () => {
-    const ending = new AbortController();
+    const controller = new AbortController();
     const { options } = script([broken], [], {
       backoff: { minMs: 60_000, maxMs: 60_000 },
-      signal: ending.signal,
+      signal: controller.signal,
     });
-    const told: string[] = [];
+    const steps: string[] = [];
     for await (const step of listAndWatch(options)) {
-      told.push(describeStep(step));
-      setTimeout(() => ending.abort(), 5);
+      steps.push(describeStep(step));
+      setTimeout(() => controller.abort(), 5);
     }
-    expect(told).toEqual(['failed read: disconnected']);
+    expect(steps).toEqual(['failed read: disconnected']);
   });
 });

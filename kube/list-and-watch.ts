@@ -24,7 +24,7 @@ export interface ListAndWatchOptions<T, State extends { version: string }> {
    */
   resume?: (version: string) => Promise<void>;
   /** Whether to retry after an error. By default, transient errors and expired versions are retried. */
-  goesOn?: (error: unknown) => boolean;
+  shouldRetry?: (error: unknown) => boolean;
   /** Delay before a retry. */
   backoff: Backoff;
   signal: AbortSignal;
@@ -39,7 +39,7 @@ export interface ListAndWatchOptions<T, State extends { version: string }> {
 export async function* listAndWatch<T, State extends { version: string }>(
   options: ListAndWatchOptions<T, State>,
 ): AsyncGenerator<ListOrEvent<T, State>> {
-  const { read, watch, resume, goesOn = mayPass, backoff, signal } = options;
+  const { read, watch, resume, shouldRetry = isTransient, backoff, signal } = options;
   let version = options.known;
   let isFresh = version !== undefined;
   let failures = 0;
@@ -64,7 +64,7 @@ export async function* listAndWatch<T, State extends { version: string }>(
       if (resume === undefined) version = undefined;
     } catch (error) {
       if (signal.aborted) return;
-      if (!goesOn(error)) throw error;
+      if (!shouldRetry(error)) throw error;
       if (resume === undefined || isVersionLost(error)) version = undefined;
       yield { kind: 'failed', during, error };
       failures += 1;
@@ -74,13 +74,14 @@ export async function* listAndWatch<T, State extends { version: string }>(
 }
 
 /** Whether the resource version is too old to watch from. */
-export const isExpired = (error: unknown): boolean => error instanceof KubeError && error.code === 410;
+export const isResourceVersionExpired = (error: unknown): boolean =>
+  error instanceof KubeError && error.code === 410;
 
-const mayPass = (error: unknown): boolean => isRetryable(error) || isExpired(error);
+const isTransient = (error: unknown): boolean => isRetryable(error) || isResourceVersionExpired(error);
 
 /** When a CRD is deleted and recreated, resource versions keep increasing, but the objects may be different. */
 const isVersionLost = (error: unknown): boolean =>
-  isExpired(error) || (error instanceof KubeError && error.reason === 'KindNotFound');
+  isResourceVersionExpired(error) || (error instanceof KubeError && error.reason === 'KindNotFound');
 
 const versionOf = <T>({ object }: WatchEvent<T>): string | undefined =>
   (object as { metadata: { resourceVersion?: string } }).metadata.resourceVersion;

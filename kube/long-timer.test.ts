@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { startTimer } from './long-timer.js';
+import { startLongTimer } from './long-timer.js';
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -12,7 +12,7 @@ afterEach(() => {
 
 it('fires once after 30 days, which exceeds the limit of a Node.js timer', () => {
   const fire = vi.fn();
-  startTimer(30 * DAY_MS, fire);
+  startLongTimer(30 * DAY_MS, fire);
   vi.advanceTimersByTime(30 * DAY_MS - 1);
   expect(fire).not.toHaveBeenCalled();
   vi.advanceTimersByTime(1);
@@ -23,7 +23,7 @@ it('fires once after 30 days, which exceeds the limit of a Node.js timer', () =>
 
 it('can be canceled after the first underlying timer has elapsed', () => {
   const fire = vi.fn();
-  const end = startTimer(30 * DAY_MS, fire);
+  const end = startLongTimer(30 * DAY_MS, fire);
   vi.advanceTimersByTime(26 * DAY_MS);
   end();
   vi.advanceTimersByTime(30 * DAY_MS);

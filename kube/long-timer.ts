@@ -6,7 +6,7 @@ const MAX_MS = 2 ** 31 - 1;
  *
  * @returns a function that cancels the timer
  */
-export function startTimer(ms: number, fire: () => void, options: { unref?: boolean } = {}): () => void {
+export function startLongTimer(ms: number, fire: () => void, options: { unref?: boolean } = {}): () => void {
   let left = ms;
   let timer: NodeJS.Timeout;
   const arm = (): void => {

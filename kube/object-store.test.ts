@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { createObjectStore, isNewer } from './object-store.js';
+import { createObjectStore, isNewerResourceVersion } from './object-store.js';
 import type { Cacheable, Change } from './object-store.js';
 
 const object = (name: string, resourceVersion: string, uid = `uid-${name}`): Cacheable => ({
@@ -54,7 +54,7 @@ it('removes objects missing from a full list, unless they were written after it'
 it('accepts older versions after an etcd restore', () => {
   const { store, version } = open();
   store.set(object('a', '50'));
-  store.setBack();
+  store.markRolledBack();
   store.set(object('a', '20'));
   store.keepOnly(new Set(['uid-a']), '21');
   expect(version('a')).toBe('20');
@@ -73,14 +73,14 @@ it('finds changes that a watch missed', () => {
     uid,
     resourceVersion,
   });
-  const { missed, left, isSetBack } = store.compare(
+  const { missed, removed, isRolledBack } = store.compare(
     [listed('old', '11'), listed('same', '6'), listed('new', '12'), listed('dead', '3')],
     '20',
   );
   expect(missed.map(({ name }) => name)).toEqual(['old', 'new']);
-  expect(left.map(({ metadata }) => metadata.name)).toEqual(['left']);
-  expect(isSetBack).toBe(false);
-  expect(store.compare([listed('old', '4')], '20').isSetBack).toBe(true);
+  expect(removed.map(({ metadata }) => metadata.name)).toEqual(['left']);
+  expect(isRolledBack).toBe(false);
+  expect(store.compare([listed('old', '4')], '20').isRolledBack).toBe(true);
 });
 
 it.each([
@@ -90,5 +90,5 @@ it.each([
   [undefined, '1', true],
   ['1', undefined, true],
 ])('isNewer(%s, %s) is %s', (candidate, known, expected) => {
-  expect(isNewer(candidate, known)).toBe(expected);
+  expect(isNewerResourceVersion(candidate, known)).toBe(expected);
 });

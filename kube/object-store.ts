@@ -20,7 +20,7 @@ export interface Cacheable {
 export type Change<T> = { kind: 'set'; object: T; previous?: T } | { kind: 'gone'; object: T };
 
 /** An item of a metadata-only list. */
-export interface Listed {
+export interface ListedVersion {
   namespace: string | undefined;
   name: string;
   uid: string | undefined;
@@ -42,24 +42,24 @@ export interface ObjectStore<T extends Cacheable> {
   /** Removes the objects that are missing from a complete list at that version. */
   keepOnly: (uids: ReadonlySet<string | undefined>, version: string) => void;
   /** Records that the server's storage was rolled back. Stored versions are ignored until the next complete list. */
-  setBack: () => void;
+  markRolledBack: () => void;
   /** Compares the store with a complete list of names and versions. */
-  compare: (items: readonly Listed[], version: string) => Comparison<T>;
+  compare: (items: readonly ListedVersion[], version: string) => StoreComparison<T>;
   /** Calls the handler for every stored object and for every later change. */
   onChange: (handler: (change: Change<T>) => void) => void;
 }
 
 /** The differences between the store and a complete list. */
-export interface Comparison<T> {
+export interface StoreComparison<T> {
   /** Listed objects that the store lacks or holds in an older version. */
-  missed: Listed[];
+  missed: ListedVersion[];
   /** Stored objects that are no longer listed. */
-  left: T[];
+  removed: T[];
   /** Whether a listed version is older than the stored one, which means that the server's storage was rolled back. */
-  isSetBack: boolean;
+  isRolledBack: boolean;
 }
 
-const TOMBSTONES = 4096;
+const MAX_TOMBSTONES = 4096;
 
 export function createObjectStore<T extends Cacheable>({
   apiVersion,
@@ -73,7 +73,7 @@ export function createObjectStore<T extends Cacheable>({
   const objects = new Map<string, T>();
   const handlers: ((change: Change<T>) => void)[] = [];
   const tombstones = createTombstones();
-  let wasSetBack = false;
+  let wasRolledBack = false;
 
   const emit = (change: Change<T>): void => {
     for (const handler of handlers) handler(change);
@@ -82,10 +82,14 @@ export function createObjectStore<T extends Cacheable>({
   function set(raw: T): void {
     const { uid } = raw.metadata;
     if (tombstones.covers(raw.metadata)) return;
-    const key = keyOf(raw.metadata.namespace, raw.metadata.name);
+    const key = objectStoreKey(raw.metadata.namespace, raw.metadata.name);
     const previous = objects.get(key);
     const sameUid = previous !== undefined && previous.metadata.uid === uid;
-    if (sameUid && !wasSetBack && !isNewer(raw.metadata.resourceVersion, previous.metadata.resourceVersion))
+    if (
+      sameUid &&
+      !wasRolledBack &&
+      !isNewerResourceVersion(raw.metadata.resourceVersion, previous.metadata.resourceVersion)
+    )
       return;
     // List items lack apiVersion and kind.
     const typed: T = { ...raw, apiVersion, kind };
@@ -97,7 +101,7 @@ export function createObjectStore<T extends Cacheable>({
 
   function remove(object: T, at: string | undefined): void {
     tombstones.add(object.metadata.uid, at);
-    const key = keyOf(object.metadata.namespace, object.metadata.name);
+    const key = objectStoreKey(object.metadata.namespace, object.metadata.name);
     const known = objects.get(key);
     if (known === undefined || known.metadata.uid !== object.metadata.uid) return;
     objects.delete(key);
@@ -105,7 +109,7 @@ export function createObjectStore<T extends Cacheable>({
   }
 
   return {
-    get: (namespace, name) => objects.get(keyOf(namespace, name)),
+    get: (namespace, name) => objects.get(objectStoreKey(namespace, name)),
     list: () => [...objects.values()],
     size: () => objects.size,
     set,
@@ -113,13 +117,13 @@ export function createObjectStore<T extends Cacheable>({
     keepOnly(uids, version) {
       for (const object of [...objects.values()]) {
         // Keep objects that were added by a write after the list was taken.
-        const isLater = !wasSetBack && isNewer(object.metadata.resourceVersion, version);
+        const isLater = !wasRolledBack && isNewerResourceVersion(object.metadata.resourceVersion, version);
         if (!uids.has(object.metadata.uid) && !isLater) remove(object, version);
       }
-      wasSetBack = false;
+      wasRolledBack = false;
     },
-    setBack() {
-      wasSetBack = true;
+    markRolledBack() {
+      wasRolledBack = true;
       tombstones.clear();
     },
     compare: (items, version) => compare(objects, items, version, tombstones.covers),
@@ -132,28 +136,29 @@ export function createObjectStore<T extends Cacheable>({
 
 function compare<T extends Cacheable>(
   objects: ReadonlyMap<string, T>,
-  items: readonly Listed[],
+  items: readonly ListedVersion[],
   version: string,
-  isGone: (item: Listed) => boolean,
-): Comparison<T> {
-  let isSetBack = false;
+  isGone: (item: ListedVersion) => boolean,
+): StoreComparison<T> {
+  let isRolledBack = false;
   const missed = items.filter((item) => {
-    const known = objects.get(keyOf(item.namespace, item.name))?.metadata;
+    const known = objects.get(objectStoreKey(item.namespace, item.name))?.metadata;
     if (known === undefined) return !isGone(item);
-    if (known.uid !== item.uid) return !isNewer(known.resourceVersion, version);
-    if (isNewer(item.resourceVersion, known.resourceVersion)) return true;
+    if (known.uid !== item.uid) return !isNewerResourceVersion(known.resourceVersion, version);
+    if (isNewerResourceVersion(item.resourceVersion, known.resourceVersion)) return true;
     // The list should have included the stored version. The server was rolled back and has since passed that version
     // again.
-    const isUndone = item.resourceVersion !== known.resourceVersion;
-    if (!isUndone || isNewer(known.resourceVersion, version)) return false;
-    isSetBack = true;
+    const isReverted = item.resourceVersion !== known.resourceVersion;
+    if (!isReverted || isNewerResourceVersion(known.resourceVersion, version)) return false;
+    isRolledBack = true;
     return true;
   });
   const present = new Set(items.map(({ uid }) => uid));
-  const left = [...objects.values()].filter(
-    ({ metadata }) => !present.has(metadata.uid) && !isNewer(metadata.resourceVersion, version),
+  const removed = [...objects.values()].filter(
+    ({ metadata }) =>
+      !present.has(metadata.uid) && !isNewerResourceVersion(metadata.resourceVersion, version),
   );
-  return { missed, left, isSetBack };
+  return { missed, removed, isRolledBack };
 }
 
 /** The resource version at which each object disappeared, by UID. */
@@ -173,21 +178,22 @@ function createTombstones(): Tombstones {
     add(uid, at) {
       if (uid === undefined || at === undefined) return;
       goneAt.set(uid, at);
-      if (goneAt.size > TOMBSTONES) goneAt.delete(goneAt.keys().next().value ?? '');
+      if (goneAt.size > MAX_TOMBSTONES) goneAt.delete(goneAt.keys().next().value ?? '');
     },
     covers({ uid, resourceVersion }) {
       const at = uid === undefined ? undefined : goneAt.get(uid);
-      return at !== undefined && !isNewer(resourceVersion, at);
+      return at !== undefined && !isNewerResourceVersion(resourceVersion, at);
     },
     clear: () => goneAt.clear(),
   };
 }
 
 /** An object's key within its kind. */
-export const keyOf = (namespace: string | undefined, name: string): string => `${namespace ?? ''}/${name}`;
+export const objectStoreKey = (namespace: string | undefined, name: string): string =>
+  `${namespace ?? ''}/${name}`;
 
 /** Compares resource versions of one server. They are increasing integers, so a longer one is newer. */
-export function isNewer(candidate: string | undefined, known: string | undefined): boolean {
+export function isNewerResourceVersion(candidate: string | undefined, known: string | undefined): boolean {
   if (candidate === undefined || known === undefined) return true;
   return candidate.length === known.length ? candidate > known : candidate.length > known.length;
 }

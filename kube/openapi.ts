@@ -19,7 +19,7 @@ const INDEX_FRESH_MS = 5000;
 /** Timeout for one request. */
 const READ_MS = 10_000;
 /** Maximum number of cached results. A document can be several megabytes. */
-const MAX_KEPT = 16;
+const MAX_CACHED_DOCUMENTS = 16;
 
 interface Index {
   paths: Record<string, { serverRelativeURL: string } | undefined>;
@@ -32,7 +32,7 @@ interface Index {
  */
 export function createOpenApi<T>(
   kube: Pick<KubeClient, 'raw'>,
-  make: (schemas: Record<string, unknown>, apiVersion: string) => T,
+  transform: (schemas: Record<string, unknown>, apiVersion: string) => T,
 ): OpenApi<T> {
   let index: { at: number; read: Promise<Index> } | undefined;
   const documents = new Map<string, Promise<T>>();
@@ -77,12 +77,12 @@ export function createOpenApi<T>(
       const known = documents.get(path);
       if (known !== undefined) return known;
       const read = get<{ components?: { schemas?: Record<string, unknown> } }>(path).then(({ components }) =>
-        make(components?.schemas ?? {}, apiVersion),
+        transform(components?.schemas ?? {}, apiVersion),
       );
       documents.set(path, read);
       read.catch(() => documents.delete(path));
       const [oldest] = documents.keys();
-      if (documents.size > MAX_KEPT && oldest !== undefined) documents.delete(oldest);
+      if (documents.size > MAX_CACHED_DOCUMENTS && oldest !== undefined) documents.delete(oldest);
       return read;
     },
   };

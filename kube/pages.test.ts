@@ -2,18 +2,18 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { KubeClient, ListOptions } from './client.js';
 import { KubeError } from './error.js';
-import { listPages, nextLimit } from './pages.js';
+import { listPages, nextPageLimit } from './pages.js';
 
 const MIB = 1024 * 1024;
 const TYPE = { apiVersion: 'v1', kind: 'Thing' };
 
 /** A fake server that lists objects of the given sizes and records its requests. */
 function server(sizes: readonly number[]) {
-  const asked: ListOptions[] = [];
+  const requests: ListOptions[] = [];
   const pages: number[] = [];
   const kube = {
     list: (_type: object, options: ListOptions) => {
-      asked.push(options);
+      requests.push(options);
       const from = Number(options.continue ?? 0);
       const items = sizes.slice(from, from + (options.limit ?? sizes.length));
       const bytes = items.reduce((sum, size) => sum + size, 0);
@@ -25,7 +25,7 @@ function server(sizes: readonly number[]) {
       return Promise.resolve({ metadata: { resourceVersion: '7', ...more }, items, bytes });
     },
   } as unknown as KubeClient;
-  return { kube, asked, pages };
+  return { kube, asked: requests, pages };
 }
 
 async function all(kube: KubeClient, options?: ListOptions): Promise<number[]> {
@@ -59,9 +59,9 @@ it('lists every object once and in order, for any sizes', async () => {
         maxLength: 600,
       }),
       async (sizes) => {
-        const { kube, asked, pages } = server(sizes);
+        const { kube, asked: requests, pages } = server(sizes);
         expect(await all(kube)).toEqual(sizes);
-        expect(asked.every(({ limit = 0 }) => limit >= 1 && limit <= 500)).toBe(true);
+        expect(requests.every(({ limit = 0 }) => limit >= 1 && limit <= 500)).toBe(true);
         expect(pages.every((bytes) => bytes <= 8 * MIB || sizes.includes(bytes))).toBe(true);
       },
     ),
@@ -69,11 +69,11 @@ it('lists every object once and in order, for any sizes', async () => {
 });
 
 it('sends the resourceVersion only with the first page, and the selector with every page', async () => {
-  const { kube, asked } = server(Array.from({ length: 40 }, () => 100));
+  const { kube, asked: requests } = server(Array.from({ length: 40 }, () => 100));
   await all(kube, { labelSelector: 'a=b', resourceVersion: '5', resourceVersionMatch: 'NotOlderThan' });
-  expect(asked[0]).toMatchObject({ resourceVersion: '5', labelSelector: 'a=b' });
-  expect(asked[1]).toMatchObject({ continue: '16', labelSelector: 'a=b' });
-  expect(asked[1]).not.toHaveProperty('resourceVersion');
+  expect(requests[0]).toMatchObject({ resourceVersion: '5', labelSelector: 'a=b' });
+  expect(requests[1]).toMatchObject({ continue: '16', labelSelector: 'a=b' });
+  expect(requests[1]).not.toHaveProperty('resourceVersion');
 });
 
 it.each([
@@ -84,5 +84,5 @@ it.each([
   [16, { count: 0, bytes: 80 }, 16],
   [16, { count: 16 }, 16],
 ])('after limit %i returns %o, the next limit is %i', (limit, page, next) => {
-  expect(nextLimit(limit, page)).toBe(next);
+  expect(nextPageLimit(limit, page)).toBe(next);
 });

@@ -50,7 +50,7 @@ export async function* listPages<T>(
     }
     yield page;
     next = page.metadata.continue || undefined;
-    limit = nextLimit(limit, { count: page.items.length, bytes: page.bytes });
+    limit = nextPageLimit(limit, { count: page.items.length, bytes: page.bytes });
     if (next === undefined) return;
   }
 }
@@ -60,7 +60,7 @@ export async function* listPages<T>(
  *
  * @param page the previous page; without `bytes`, the limit is unchanged
  */
-export function nextLimit(limit: number, page: { count: number; bytes?: number | undefined }): number {
+export function nextPageLimit(limit: number, page: { count: number; bytes?: number | undefined }): number {
   const { count, bytes } = page;
   if (count === 0 || bytes === undefined || bytes === 0) return limit;
   const fitting = Math.floor((PAGE_BYTES * count) / bytes);

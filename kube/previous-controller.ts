@@ -15,7 +15,7 @@ export interface PreviousControllerOptions {
 }
 
 /** Evidence that the previous controller is running. */
-export interface ControllerSign {
+export interface ControllerEvidence {
   kind: 'Deployment' | 'Lease';
   namespace: string;
   name: string;
@@ -58,7 +58,7 @@ interface WebhookConfiguration extends KubeObject {
 export async function findPreviousController(
   kube: KubeClient,
   options: PreviousControllerOptions,
-): Promise<ControllerSign[]> {
+): Promise<ControllerEvidence[]> {
   const [deployments, leases] = await Promise.all([
     findDeployments(kube, options),
     findLeases(kube, options),
@@ -67,8 +67,8 @@ export async function findPreviousController(
 }
 
 /** Joins the evidence into one sentence. */
-export function describeSigns(signs: readonly ControllerSign[]): string {
-  const found = signs.map(({ kind, namespace, name, why }) => `${kind} "${namespace}/${name}" ${why}`);
+export function describeControllerEvidence(evidence: readonly ControllerEvidence[]): string {
+  const found = evidence.map(({ kind, namespace, name, why }) => `${kind} "${namespace}/${name}" ${why}`);
   return found.join(', ');
 }
 
@@ -82,12 +82,16 @@ export async function findForeignWebhooks(kube: KubeClient, own: string): Promis
         { timeoutMs: TIMEOUT_MS },
       );
       return items.flatMap(({ metadata, webhooks = [] }): ForeignWebhook[] => {
-        const ours = webhooks.filter(({ rules = [] }) =>
+        const matching = webhooks.filter(({ rules = [] }) =>
           rules.some(({ apiGroups = [] }) => apiGroups.includes(GROUP)),
         );
-        if (metadata.name === own || ours.length === 0) return [];
+        if (metadata.name === own || matching.length === 0) return [];
         return [
-          { kind, name: metadata.name, blocks: ours.some(({ failurePolicy }) => failurePolicy !== 'Ignore') },
+          {
+            kind,
+            name: metadata.name,
+            blocks: matching.some(({ failurePolicy }) => failurePolicy !== 'Ignore'),
+          },
         ];
       });
     }),
@@ -98,7 +102,7 @@ export async function findForeignWebhooks(kube: KubeClient, own: string): Promis
 async function findDeployments(
   kube: KubeClient,
   { names, namespace }: PreviousControllerOptions,
-): Promise<ControllerSign[]> {
+): Promise<ControllerEvidence[]> {
   const candidates: KubeObject[] = [];
   let next: string | undefined;
   do {
@@ -116,8 +120,8 @@ async function findDeployments(
     candidates.push(...items.filter((item) => names.some((name) => item.metadata.name.includes(name))));
     next = metadata.continue || undefined;
   } while (next !== undefined);
-  const signs = await Promise.all(
-    candidates.map(async ({ metadata }): Promise<ControllerSign[]> => {
+  const evidence = await Promise.all(
+    candidates.map(async ({ metadata }): Promise<ControllerEvidence[]> => {
       const { name, namespace: at = '' } = metadata;
       const key = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: at, name };
       const { status } = (await kube.get<Deployment>(key, { timeoutMs: TIMEOUT_MS })) ?? {};
@@ -130,13 +134,13 @@ async function findDeployments(
       return [{ kind: 'Deployment', namespace: at, name, why }];
     }),
   );
-  return signs.flat();
+  return evidence.flat();
 }
 
 async function findLeases(
   kube: KubeClient,
   { namespace }: PreviousControllerOptions,
-): Promise<ControllerSign[]> {
+): Promise<ControllerEvidence[]> {
   let items: Lease[];
   try {
     ({ items } = await kube.list<Lease>(
@@ -151,7 +155,7 @@ async function findLeases(
     if (isNotFound(error)) return [];
     throw error;
   }
-  return items.flatMap(({ metadata, spec }): ControllerSign[] => {
+  return items.flatMap(({ metadata, spec }): ControllerEvidence[] => {
     const { holderIdentity = '', renewTime = '', leaseDurationSeconds = 15 } = spec ?? {};
     // The Lease records its last write by both the holder's clock and the API server's clock.
     const written = [renewTime, ...(metadata.managedFields ?? []).map(({ time = '' }) => time)];

@@ -15,13 +15,13 @@ type Secret = KubeObject & { data?: Record<string, string> };
  * @param options.createIfMissing whether to create the Secret, as the first bridge does; other components wait for it
  * @returns the reader, which throws an Error with a user-facing message while the entries are unavailable
  */
-export function sealSecret(options: {
+export function createSealSecretReader(options: {
   kube: KubeClient;
   namespace: string;
-  make: boolean;
+  createIfMissing: boolean;
   now?: () => Date;
 }): () => Promise<Record<string, string>> {
-  const { kube, namespace, make, now = () => new Date() } = options;
+  const { kube, namespace, createIfMissing, now = () => new Date() } = options;
   const where = `Secret ${namespace}/${SEAL_SECRET}`;
   const read = (): Promise<Secret | undefined> =>
     kube.get<Secret>({ apiVersion: 'v1', kind: 'Secret', namespace, name: SEAL_SECRET });
@@ -50,7 +50,7 @@ export function sealSecret(options: {
 
   return async () => {
     let found = await read();
-    if (found === undefined && make) {
+    if (found === undefined && createIfMissing) {
       await create();
       found = await read();
     }

@@ -9,11 +9,11 @@ function setup() {
   const steady = { now: 0 };
   const clock = createServerClock({ own: () => 7, steady: () => steady.now });
   /** Simulates a response with `at` in its Date header, received `delayMs` after it was sent. */
-  const hear = (at: number, delayMs = 0): void => {
+  const receive = (at: number, delayMs = 0): void => {
     steady.now = at - 1_000_000 + delayMs;
     clock.learn(new Date(at).toUTCString());
   };
-  return { clock, steady, hear };
+  return { clock, steady, hear: receive };
 }
 
 describe('the server clock', () => {
@@ -25,21 +25,21 @@ describe('the server clock', () => {
   });
 
   it('advances between responses and converges despite whole-second dates and latency', () => {
-    const { clock, steady, hear } = setup();
-    hear(2_000_900, 200);
+    const { clock, steady, hear: receive } = setup();
+    receive(2_000_900, 200);
     expect(clock.now()).toBe(2_000_000);
     steady.now += 500;
     expect(clock.now()).toBe(2_000_500);
-    hear(2_003_000);
+    receive(2_003_000);
     expect(clock.now()).toBe(2_003_000);
     // This header is truncated by almost a second, so the existing estimate is more accurate.
-    hear(2_004_999);
+    receive(2_004_999);
     expect(clock.now()).toBe(2_004_999);
   });
 
   it('follows a server clock that is set forward or back', () => {
-    const { clock, hear, steady } = setup();
-    hear(2_000_000);
+    const { clock, hear: receive, steady } = setup();
+    receive(2_000_000);
     clock.learn(new Date(2_300_000).toUTCString());
     expect(clock.now()).toBe(2_300_000);
     steady.now += 1_000;
@@ -55,9 +55,9 @@ describe('a client', () => {
   });
 
   it('tracks the time of its API server and of a proxied API server separately', async () => {
-    const [here, there] = [-300_000, 86_400_000];
+    const [directOffset, proxiedOffset] = [-300_000, 86_400_000];
     const server = createServer(({ url = '' }, response) => {
-      const ahead = url.startsWith('/proxy') ? there : here;
+      const ahead = url.startsWith('/proxy') ? proxiedOffset : directOffset;
       response.setHeader('date', new Date(Date.now() + ahead).toUTCString());
       response.end('{"gitVersion":"v1.30.0"}');
     });
@@ -72,11 +72,11 @@ describe('a client', () => {
       server: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
       authenticate: () => Promise.resolve({ headers: {}, dispatcher: undefined }),
     });
-    const below = client.behind('/proxy', { name: 'child', as: { user: 'u' } });
+    const proxied = client.behind('/proxy', { name: 'child', as: { user: 'u' } });
     expect(Math.abs(client.now() - Date.now())).toBeLessThan(1_000);
-    for (const each of [client, below]) await each.raw({ method: 'GET', path: '/version' });
-    expect(Math.abs(client.now() - Date.now() - here)).toBeLessThan(2_000);
-    expect(Math.abs(client.as({ user: 'u' }).now() - Date.now() - here)).toBeLessThan(2_000);
-    expect(Math.abs(below.now() - Date.now() - there)).toBeLessThan(2_000);
+    for (const each of [client, proxied]) await each.raw({ method: 'GET', path: '/version' });
+    expect(Math.abs(client.now() - Date.now() - directOffset)).toBeLessThan(2_000);
+    expect(Math.abs(client.as({ user: 'u' }).now() - Date.now() - directOffset)).toBeLessThan(2_000);
+    expect(Math.abs(proxied.now() - Date.now() - proxiedOffset)).toBeLessThan(2_000);
   });
 });

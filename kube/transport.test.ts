@@ -37,11 +37,11 @@ const notFound = JSON.stringify({
 const get = { method: 'GET', path: '/api/v1/namespaces/n/pods/a' } as const;
 
 /** A server that returns the `startupError` response `times` times and is ready after that. */
-const starting = (times: number, doubtful: { status: number; body: string }): RequestListener => {
+const starting = (times: number, startupError: { status: number; body: string }): RequestListener => {
   let left = times;
   return ({ url }, response) => {
     if (url === '/readyz') response.writeHead(left > 0 ? 500 : 200).end();
-    else if (left-- > 0) response.writeHead(doubtful.status).end(doubtful.body);
+    else if (left-- > 0) response.writeHead(startupError.status).end(startupError.body);
     else response.end('{"kind":"Pod"}');
   };
 };
@@ -62,8 +62,8 @@ describe('an API server that has just started', () => {
   it.each([
     ['denies an authorized request', { status: 403, body: forbidden }],
     ['does not serve the path yet', { status: 404, body: '404 page not found\n' }],
-  ])('yields a retryable error when it %s', async (_, doubtful) => {
-    const transport = await serve(starting(2, doubtful));
+  ])('yields a retryable error when it %s', async (_, startupError) => {
+    const transport = await serve(starting(2, startupError));
     const error: unknown = await transport.json(get).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ code: 503, reason: 'ServerStarting' });
     expect(errorMessage(error)).toContain('is still starting');

@@ -2,11 +2,11 @@ import type { Dispatcher } from 'undici';
 import { request } from 'undici';
 import { untraced } from '../api/core/trace-context.js';
 import type { TraceRequest } from '../api/core/trace-context.js';
-import { withoutEcho } from './echo.js';
+import { redactEchoedValues } from './echo.js';
 import { KubeError } from './error.js';
 import type { StatusDetails } from './error.js';
-import { subjectOf } from './exchange.js';
-import type { OnExchange } from './exchange.js';
+import { classifyKubeRequest } from './exchange.js';
+import type { KubeRequestObserver } from './exchange.js';
 import { createServerClock } from './server-clock.js';
 import type { ServerClock } from './server-clock.js';
 
@@ -44,9 +44,9 @@ export interface Transport {
 
 const READINESS_TIMEOUT_MS = 5000;
 /** An upper bound on the time between a server starting to listen and loading its RBAC roles. */
-const SILENCE_DOUBTED_MS = 60_000;
+const STARTUP_WINDOW_MS = 60_000;
 /** How long to remember that a server denies /readyz permanently, after it has done so for a minute. */
-const SILENCE_KNOWN_MS = 600_000;
+const READYZ_DENIAL_TTL_MS = 600_000;
 /** The reason for a 404 that refers to a path and not to an object. */
 const UNKNOWN_PATH = 'UnknownPath';
 
@@ -69,7 +69,7 @@ export interface Endpoint {
 
 export interface TransportOptions {
   /** Called for every request to the server. */
-  onExchange?: OnExchange;
+  onExchange?: KubeRequestObserver;
   /** Adds requests to the current trace (default: no tracing). */
   traceRequest?: TraceRequest;
 }
@@ -80,57 +80,58 @@ export function createTransport(
   { onExchange, traceRequest = untraced }: TransportOptions = {},
 ): Transport {
   const { server, name } = endpoint;
-  const shown = name === undefined ? `Kubernetes API ${server}` : `Kubernetes API of ${name} (${server})`;
-  const wire: Wire = {
+  const displayName =
+    name === undefined ? `Kubernetes API ${server}` : `Kubernetes API of ${name} (${server})`;
+  const connection: Connection = {
     endpoint,
-    shown,
+    shown: displayName,
     clock: createServerClock(),
-    silence: createSilence(),
+    readyzDenials: createReadyzDenialTracker(),
     onExchange,
     traceRequest,
   };
   return {
     server,
-    json: async <T>(raw: RawRequest): Promise<T> => (await sized<T>(wire, raw)).value,
-    sized: (raw) => sized(wire, raw),
+    json: async <T>(raw: RawRequest): Promise<T> => (await sendAndParse<T>(connection, raw)).value,
+    sized: (raw) => sendAndParse(connection, raw),
     async stream(raw) {
-      return (await send(wire, raw)).body;
+      return (await send(connection, raw)).body;
     },
-    now: () => wire.clock.now(),
+    now: () => connection.clock.now(),
   };
 }
 
 /** State shared by all requests to one API server. */
-interface Wire {
+interface Connection {
   endpoint: Endpoint;
   /** The API server's name in messages. */
   shown: string;
   clock: ServerClock;
-  silence: Silence;
-  onExchange: OnExchange | undefined;
+  readyzDenials: ReadyzDenialTracker;
+  onExchange: KubeRequestObserver | undefined;
   traceRequest: TraceRequest;
 }
 
 /** Tracks how long an API server has been denying access to /readyz. */
-interface Silence {
+interface ReadyzDenialTracker {
   /** Called when /readyz responds, or when the connection fails, which may indicate a restart. */
-  end(): void;
+  reset(): void;
   /** Records another denial. Returns whether denials have lasted long enough to be considered permanent. */
-  goesOn(): boolean;
+  recordDenial(): boolean;
 }
 
-function createSilence(): Silence {
+function createReadyzDenialTracker(): ReadyzDenialTracker {
   let known: { since: number; last: number } | undefined;
   const isFinal = ({ since, last }: { since: number; last: number }): boolean =>
-    last - since >= SILENCE_DOUBTED_MS;
+    last - since >= STARTUP_WINDOW_MS;
   return {
-    end: () => {
+    reset: () => {
       known = undefined;
     },
-    goesOn: () => {
+    recordDenial: () => {
       const now = Date.now();
       // A long gap may hide a restart, so tracking starts over.
-      const longest = known !== undefined && isFinal(known) ? SILENCE_KNOWN_MS : SILENCE_DOUBTED_MS;
+      const longest = known !== undefined && isFinal(known) ? READYZ_DENIAL_TTL_MS : STARTUP_WINDOW_MS;
       const isSame = known !== undefined && now - known.last <= longest;
       known = { since: isSame && known !== undefined ? known.since : now, last: now };
       return isFinal(known);
@@ -139,37 +140,41 @@ function createSilence(): Silence {
 }
 
 /** Sends one request and returns the response, whatever its status. */
-async function exchange(wire: Wire, raw: RawRequest, renew: boolean): Promise<Dispatcher.ResponseData> {
-  const { endpoint, shown, silence } = wire;
+async function sendOnce(
+  connection: Connection,
+  raw: RawRequest,
+  renew: boolean,
+): Promise<Dispatcher.ResponseData> {
+  const { endpoint, shown: displayName, readyzDenials } = connection;
   const credentials = await endpoint.authenticate(renew);
-  const subject = subjectOf(raw);
-  const begun = performance.now();
+  const subject = classifyKubeRequest(raw);
+  const startedAt = performance.now();
   const report = (code: string): void =>
-    wire.onExchange?.({ ...subject, code, seconds: (performance.now() - begun) / 1000 });
+    connection.onExchange?.({ ...subject, code, seconds: (performance.now() - startedAt) / 1000 });
   try {
-    const response = await wire.traceRequest(
+    const response = await connection.traceRequest(
       {
         name: `${subject.verb} ${subject.resource}`,
         method: raw.method,
         server: endpoint.server,
       },
-      async (traceHeaders, answered) => {
-        const answer = await ask(endpoint, raw, credentials, traceHeaders);
-        answered(answer.statusCode);
-        return answer;
+      async (traceHeaders, onStatus) => {
+        const httpResponse = await sendHttpRequest(endpoint, raw, credentials, traceHeaders);
+        onStatus(httpResponse.statusCode);
+        return httpResponse;
       },
     );
-    (raw.clock ?? wire.clock).learn(response.headers.date);
+    (raw.clock ?? connection.clock).learn(response.headers.date);
     report(String(response.statusCode));
     return response;
   } catch (error) {
     const isAborted = raw.signal?.aborted === true;
     report(isAborted ? 'aborted' : 'unreachable');
     if (isAborted) throw raw.signal?.reason ?? error;
-    silence.end();
+    readyzDenials.reset();
     const explained = endpoint.explain?.(error);
     if (explained !== undefined) throw explained;
-    throw new KubeError(`${shown} cannot be reached: ${describe(error)}`, {
+    throw new KubeError(`${displayName} cannot be reached: ${innermostMessage(error)}`, {
       code: 0,
       reason: 'Unreachable',
       cause: error,
@@ -177,7 +182,7 @@ async function exchange(wire: Wire, raw: RawRequest, renew: boolean): Promise<Di
   }
 }
 
-function ask(
+function sendHttpRequest(
   endpoint: Endpoint,
   raw: RawRequest,
   { headers, dispatcher }: Credentials,
@@ -213,36 +218,36 @@ function ask(
  * ready.
  */
 async function send(
-  wire: Wire,
+  connection: Connection,
   raw: RawRequest,
   state: { renewed?: true; confirmed?: true } = {},
 ): Promise<Dispatcher.ResponseData> {
-  const response = await exchange(wire, raw, state.renewed === true);
+  const response = await sendOnce(connection, raw, state.renewed === true);
   if (response.statusCode === 401 && state.renewed === undefined) {
     await response.body.dump();
-    return send(wire, raw, { ...state, renewed: true });
+    return send(connection, raw, { ...state, renewed: true });
   }
   if (response.statusCode < 300) return response;
   const error = await toError(response, raw);
-  const isDoubtful = error.code === 403 || error.reason === UNKNOWN_PATH;
-  if (!isDoubtful || state.confirmed !== undefined) throw error;
-  if (await isStarting(wire, raw)) {
-    throw new KubeError(`${wire.shown} is still starting: ${error.message}`, {
+  const mayBeStarting = error.code === 403 || error.reason === UNKNOWN_PATH;
+  if (!mayBeStarting || state.confirmed !== undefined) throw error;
+  if (await isStarting(connection, raw)) {
+    throw new KubeError(`${connection.shown} is still starting: ${error.message}`, {
       code: 503,
       reason: 'ServerStarting',
       cause: error,
     });
   }
-  return send(wire, raw, { ...state, confirmed: true });
+  return send(connection, raw, { ...state, confirmed: true });
 }
 
 /**
  * A starting server also denies /readyz, so a denial is considered permanent only after it has persisted for a while. A
  * connection failure or a long gap may indicate a restart and resets the tracking.
  */
-async function isStarting(wire: Wire, { signal }: RawRequest): Promise<boolean> {
-  const { statusCode, body } = await exchange(
-    wire,
+async function isStarting(connection: Connection, { signal }: RawRequest): Promise<boolean> {
+  const { statusCode, body } = await sendOnce(
+    connection,
     {
       method: 'GET',
       path: '/readyz',
@@ -252,15 +257,18 @@ async function isStarting(wire: Wire, { signal }: RawRequest): Promise<boolean> 
     false,
   );
   await body.dump();
-  const isSilent = statusCode === 401 || statusCode === 403;
-  if (isSilent) return !wire.silence.goesOn();
-  wire.silence.end();
+  const isDenied = statusCode === 401 || statusCode === 403;
+  if (isDenied) return !connection.readyzDenials.recordDenial();
+  connection.readyzDenials.reset();
   return statusCode >= 300;
 }
 
-async function sized<T>(wire: Wire, raw: RawRequest): Promise<{ value: T; bytes: number }> {
-  const { shown } = wire;
-  const { body } = await send(wire, raw);
+async function sendAndParse<T>(
+  connection: Connection,
+  raw: RawRequest,
+): Promise<{ value: T; bytes: number }> {
+  const { shown: displayName } = connection;
+  const { body } = await send(connection, raw);
   try {
     const chunks: Buffer[] = [];
     let bytes = 0;
@@ -269,7 +277,7 @@ async function sized<T>(wire: Wire, raw: RawRequest): Promise<{ value: T; bytes:
       bytes += (chunk as Buffer).length;
       if (bytes > (raw.maxBytes ?? Number.POSITIVE_INFINITY)) {
         throw new KubeError(
-          `${shown} returned more than ${raw.maxBytes} bytes for ${raw.method} ${raw.path}`,
+          `${displayName} returned more than ${raw.maxBytes} bytes for ${raw.method} ${raw.path}`,
           { code: 0, reason: 'AnswerTooLarge' },
         );
       }
@@ -279,7 +287,7 @@ async function sized<T>(wire: Wire, raw: RawRequest): Promise<{ value: T; bytes:
     if (error instanceof KubeError) throw error;
     if (raw.signal?.aborted === true) throw raw.signal.reason ?? error;
     throw new KubeError(
-      `${shown} did not complete its response to ${raw.method} ${raw.path}: ${describe(error)}`,
+      `${displayName} did not complete its response to ${raw.method} ${raw.path}: ${innermostMessage(error)}`,
       {
         code: 0,
         reason: 'Unreachable',
@@ -290,9 +298,10 @@ async function sized<T>(wire: Wire, raw: RawRequest): Promise<{ value: T; bytes:
 }
 
 /** Returns the innermost message of a network error, which undici wraps. */
-function describe(error: unknown): string {
-  if (error instanceof AggregateError && error.errors.length > 0) return describe(error.errors[0]);
-  if (error instanceof Error) return error.cause instanceof Error ? describe(error.cause) : error.message;
+function innermostMessage(error: unknown): string {
+  if (error instanceof AggregateError && error.errors.length > 0) return innermostMessage(error.errors[0]);
+  if (error instanceof Error)
+    return error.cause instanceof Error ? innermostMessage(error.cause) : error.message;
   return String(error);
 }
 
@@ -306,20 +315,20 @@ async function toError(response: Dispatcher.ResponseData, raw: RawRequest): Prom
   }
   const seconds = Number(response.headers['retry-after']);
   const message = status.message || `${raw.method} ${raw.path} returned ${response.statusCode}`;
-  return new KubeError(withoutEcho(message), {
+  return new KubeError(redactEchoedValues(message), {
     code: response.statusCode,
     reason: status.reason || (response.statusCode === 404 ? UNKNOWN_PATH : `HTTP${response.statusCode}`),
     ...(Number.isFinite(seconds) && { retryAfterMs: seconds * 1000 }),
-    ...(status.details !== undefined && { details: withoutEchoes(status.details) }),
+    ...(status.details !== undefined && { details: redactDetails(status.details) }),
   });
 }
 
-const withoutEchoes = ({ causes, ...details }: StatusDetails): StatusDetails => ({
+const redactDetails = ({ causes, ...details }: StatusDetails): StatusDetails => ({
   ...details,
   ...(causes !== undefined && {
     causes: causes.map(({ message, ...cause }) => ({
       ...cause,
-      ...(message !== undefined && { message: withoutEcho(message) }),
+      ...(message !== undefined && { message: redactEchoedValues(message) }),
     })),
   }),
 });

@@ -8,7 +8,7 @@ const TIMEOUT_MS = 2000;
  * @param dispatcher for a server that requires a client certificate
  * @throws Error with the cause if there is no response within 2 s
  */
-export async function answersOk(url: string, dispatcher?: Dispatcher): Promise<boolean> {
+export async function respondsOk(url: string, dispatcher?: Dispatcher): Promise<boolean> {
   try {
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     const response = await fetch(url, { signal, ...(dispatcher !== undefined && { dispatcher }) });

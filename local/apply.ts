@@ -39,7 +39,7 @@ export async function readObjects(folder: string): Promise<TypedObject[]> {
  * @throws Error with the object and the server's response
  */
 export const applyObject = (kube: KubeClient, object: TypedObject): Promise<TypedObject> =>
-  named(`applying ${describe(object)}`, () => send(kube, object, {}));
+  withErrorContext(`applying ${describe(object)}`, () => serverSideApply(kube, object, {}));
 
 /**
  * Uses a dry run to determine whether applying an object would change it. Returns `forbidden` if the object exists but
@@ -47,14 +47,14 @@ export const applyObject = (kube: KubeClient, object: TypedObject): Promise<Type
  *
  * @throws Error with the object and the server's response
  */
-export async function wouldChange(
+export async function wouldApplyChange(
   kube: KubeClient,
   object: TypedObject,
 ): Promise<'yes' | 'no' | 'forbidden'> {
-  const before = await named(`reading ${describe(object)}`, () => kube.get(placeOf(object)));
+  const before = await withErrorContext(`reading ${describe(object)}`, () => kube.get(objectKeyOf(object)));
   if (before === undefined) return 'yes';
-  const after = await named(`trying to apply ${describe(object)}`, () =>
-    send(kube, object, { dryRun: true }).catch((error: unknown) => {
+  const after = await withErrorContext(`trying to apply ${describe(object)}`, () =>
+    serverSideApply(kube, object, { dryRun: true }).catch((error: unknown) => {
       if (error instanceof KubeError && error.code === 403) return undefined;
       throw error;
     }),
@@ -68,33 +68,30 @@ export async function wouldChange(
  *
  * @throws Error if a CRD is not served after 30 s, with the server's reason
  */
-export async function applyDefinitions(kube: KubeClient, objects: readonly TypedObject[]): Promise<void> {
+export async function applyCrds(kube: KubeClient, objects: readonly TypedObject[]): Promise<void> {
   await Promise.all(objects.map((object) => applyObject(kube, object)));
-  const definitions = objects.filter(({ kind }) => kind === 'CustomResourceDefinition');
-  await Promise.all(definitions.map((definition) => waitServed(kube, definition)));
+  const crds = objects.filter(({ kind }) => kind === 'CustomResourceDefinition');
+  await Promise.all(crds.map((crd) => waitServed(kube, crd)));
 }
 
 /** Applies only the CRDs that the cluster lacks, so that another project's CRDs are never replaced. */
-export async function applyMissingDefinitions(
-  kube: KubeClient,
-  objects: readonly TypedObject[],
-): Promise<void> {
-  const installed = await Promise.all(objects.map((object) => kube.get(placeOf(object))));
-  await applyDefinitions(
+export async function applyMissingCrds(kube: KubeClient, objects: readonly TypedObject[]): Promise<void> {
+  const installed = await Promise.all(objects.map((object) => kube.get(objectKeyOf(object))));
+  await applyCrds(
     kube,
     objects.filter((_, index) => installed[index] === undefined),
   );
 }
 
-interface Definition extends TypedObject {
+interface Crd extends TypedObject {
   status?: { conditions?: { type: string; status: string; message?: string }[] };
 }
 
-async function waitServed(kube: KubeClient, definition: TypedObject): Promise<void> {
-  const { name } = definition.metadata;
+async function waitServed(kube: KubeClient, crd: TypedObject): Promise<void> {
+  const { name } = crd.metadata;
   const deadline = Date.now() + 30_000;
   for (;;) {
-    const found = await named(`reading ${name}`, () => kube.get<Definition>(placeOf(definition)));
+    const found = await withErrorContext(`reading ${name}`, () => kube.get<Crd>(objectKeyOf(crd)));
     const conditions = found?.status?.conditions ?? [];
     if (conditions.some((c) => c.type === 'Established' && c.status === 'True')) return;
     if (Date.now() > deadline) {
@@ -108,18 +105,27 @@ async function waitServed(kube: KubeClient, definition: TypedObject): Promise<vo
 const describe = ({ kind, metadata }: TypedObject): string => `${kind} ${metadata.name}`;
 
 /** As with kubectl, a namespaced object without a namespace goes to `default`. */
-const placeOf = ({ apiVersion, kind, metadata }: TypedObject): ObjectKey => ({
+const objectKeyOf = ({ apiVersion, kind, metadata }: TypedObject): ObjectKey => ({
   apiVersion,
   kind,
   namespace: metadata.namespace ?? 'default',
   name: metadata.name,
 });
 
-const send = (kube: KubeClient, object: TypedObject, options: { dryRun?: boolean }): Promise<TypedObject> =>
-  kube.patch<TypedObject>(placeOf(object), object, { kind: 'apply', force: true, fieldManager, ...options });
+const serverSideApply = (
+  kube: KubeClient,
+  object: TypedObject,
+  options: { dryRun?: boolean },
+): Promise<TypedObject> =>
+  kube.patch<TypedObject>(objectKeyOf(object), object, {
+    kind: 'apply',
+    force: true,
+    fieldManager,
+    ...options,
+  });
 
 /** Prefixes an error's message with the operation that failed. */
-async function named<T>(what: string, work: () => Promise<T>): Promise<T> {
+async function withErrorContext<T>(what: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {

@@ -30,7 +30,7 @@ export interface BuildRecipe {
 const [major, minor] = versions.kubernetes.split('.');
 const versionPackage = 'k8s.io/component-base/version';
 
-export const recipes: Readonly<Record<BuildRecipe['name'], BuildRecipe>> = {
+export const buildRecipes: Readonly<Record<BuildRecipe['name'], BuildRecipe>> = {
   kubernetes: {
     name: 'kubernetes',
     version: versions.kubernetes,

@@ -2,7 +2,7 @@
 import { access, constants, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { withLock } from '../runtime/file-lock.js';
-import { wordsFor } from './data-dir.js';
+import { describeSystemError } from './data-dir.js';
 import { cacheDir } from './paths.js';
 import type { Progress } from './progress.js';
 
@@ -24,8 +24,8 @@ export async function withCacheLock<T>(
       message: `process ${pid} is already downloading or building; waiting for it`,
     });
   return withLock(join(cache, 'install.lock'), { timeoutMs: LOCK_TIMEOUT_MS, onWait }, async () => {
-    const drafts = (await readdir(cache)).filter((name) => name.endsWith('.tmp'));
-    for (const name of drafts) await rm(join(cache, name), { recursive: true, force: true });
+    const stagingDirs = (await readdir(cache)).filter((name) => name.endsWith('.tmp'));
+    for (const name of stagingDirs) await rm(join(cache, name), { recursive: true, force: true });
     return work();
   });
 }
@@ -36,7 +36,7 @@ async function requireWritable(cache: string): Promise<void> {
     await access(cache, constants.W_OK);
   } catch (error) {
     throw new Error(
-      `the binary cache ${cache} is not writable (${wordsFor(error)}); set XDG_CACHE_HOME to a writable directory`,
+      `the binary cache ${cache} is not writable (${describeSystemError(error)}); set XDG_CACHE_HOME to a writable directory`,
       { cause: error },
     );
   }
@@ -45,21 +45,24 @@ async function requireWritable(cache: string): Promise<void> {
 /**
  * Runs `work` in an empty staging directory next to a cache directory, and removes the staging directory afterwards.
  */
-export async function withDraft<T>(folder: string, work: (draft: string) => Promise<T>): Promise<T> {
-  const draft = `${folder}.${process.pid}.tmp`;
-  await mkdir(draft, { recursive: true });
+export async function withStagingDir<T>(
+  folder: string,
+  work: (stagingDir: string) => Promise<T>,
+): Promise<T> {
+  const stagingDir = `${folder}.${process.pid}.tmp`;
+  await mkdir(stagingDir, { recursive: true });
   try {
-    return await work(draft);
+    return await work(stagingDir);
   } finally {
-    await rm(draft, { recursive: true, force: true });
+    await rm(stagingDir, { recursive: true, force: true });
   }
 }
 
 /** Fills a cache directory under a temporary name and renames it, so that it appears atomically. */
-export function fillFolder(folder: string, fill: (draft: string) => Promise<void>): Promise<void> {
-  return withDraft(folder, async (draft) => {
-    await fill(draft);
+export function fillCacheFolder(folder: string, fill: (stagingDir: string) => Promise<void>): Promise<void> {
+  return withStagingDir(folder, async (stagingDir) => {
+    await fill(stagingDir);
     await rm(folder, { recursive: true, force: true });
-    await rename(draft, folder);
+    await rename(stagingDir, folder);
   });
 }

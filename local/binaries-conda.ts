@@ -3,11 +3,11 @@ import { execFile } from 'node:child_process';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { fillFolder, withDraft } from './binaries-cache.js';
-import { condaFolder, onPath, type ProgramName, readVersion } from './binaries-lookup.js';
+import { fillCacheFolder, withStagingDir } from './binaries-cache.js';
+import { condaFolder, findOnPath, type ProgramName, readProgramVersion } from './binaries-lookup.js';
 import { cacheDir } from './paths.js';
 import { formatVersion } from './program-version.js';
-import { allOf } from './progress.js';
+import { awaitAllOrThrow } from './progress.js';
 import type { CondaPackage } from './versions.js';
 
 /** Fastest first. */
@@ -17,7 +17,7 @@ const TIMEOUT_MS = 5 * 60_000;
 
 /** Returns the path of a conda client, or undefined if there is none on the PATH. */
 export async function findCondaClient(env: NodeJS.ProcessEnv): Promise<string | undefined> {
-  const paths = await Promise.all(CLIENTS.map((name) => onPath(name, env)));
+  const paths = await Promise.all(CLIENTS.map((name) => findOnPath(name, env)));
   return paths.find((path) => path !== undefined);
 }
 
@@ -33,7 +33,7 @@ export function installFromConda(
   packages: readonly CondaPackage[],
   env: NodeJS.ProcessEnv,
 ): Promise<void> {
-  return withDraft(join(cacheDir(env), 'conda'), async (work) => {
+  return withStagingDir(join(cacheDir(env), 'conda'), async (work) => {
     const prefix = join(work, 'env');
     await runClient(
       client,
@@ -58,9 +58,9 @@ export function installFromConda(
         CONDA_REGISTER_ENVS: 'false',
       },
     );
-    await allOf(
+    await awaitAllOrThrow(
       packages.map((each) =>
-        fillFolder(condaFolder(each, env), (draft) => copyPrograms(each, prefix, draft)),
+        fillCacheFolder(condaFolder(each, env), (draft) => copyPrograms(each, prefix, draft)),
       ),
     );
   });
@@ -72,7 +72,7 @@ async function copyPrograms(installed: CondaPackage, prefix: string, to: string)
     await copyFile(join(prefix, 'bin', name), path).catch((cause: unknown) => {
       throw new Error(`the package ${installed.name} did not install ${name}`, { cause });
     });
-    const version = await readVersion(name, path);
+    const version = await readProgramVersion(name, path);
     if (version === undefined || formatVersion(version) !== installed.version)
       throw new Error(
         `${name} from the package ${installed.name} does not run as version ${installed.version}`,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { findPrograms } from './binaries.js';
 import { installPrograms } from './binaries-install.js';
-import { lookup, type MinimumVersions, type ProgramName } from './binaries-lookup.js';
+import { lookupPrograms, type MinimumVersions, type ProgramName } from './binaries-lookup.js';
 import type { Downloader } from './download.js';
 import { cacheDir } from './paths.js';
 
@@ -57,7 +57,7 @@ async function install(names: readonly ProgramName[], atLeast: MinimumVersions =
 }
 
 const versionsOf = async (names: readonly ProgramName[], atLeast: MinimumVersions = {}) =>
-  Object.values((await lookup(names, env, atLeast)).found).map(({ version }) => version);
+  Object.values((await lookupPrograms(names, env, atLeast)).found).map(({ version }) => version);
 const built = async () => (await readFile(join(folder, 'built'), 'utf8')).trim().split('\n').sort();
 
 it.each(['micromamba', 'mamba', 'conda'])(

@@ -1,7 +1,7 @@
 import { constants } from 'node:fs';
 import { access } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import { recipeDigest, recipes, type BuildRecipe } from './binaries-build.js';
+import { recipeDigest, buildRecipes, type BuildRecipe } from './binaries-build.js';
 import { cacheDir } from './paths.js';
 import {
   compareVersions,
@@ -56,11 +56,11 @@ const VERSION_ARGUMENTS: Partial<Record<ProgramName, string[]>> = {
 export function recipesOf(name: ProgramName): [BuildRecipe['name'], ...BuildRecipe['name'][]] {
   if (name === 'etcd') return ['etcd', 'kubernetes'];
   if (name === 'tofu') return ['opentofu'];
-  return [isKubernetes(name) ? 'kubernetes' : name];
+  return [isKubernetesProgram(name) ? 'kubernetes' : name];
 }
 
 /** Whether a binary is part of a Kubernetes release. */
-export const isKubernetes = (name: ProgramName): name is Extract<ProgramName, `kube${string}`> =>
+export const isKubernetesProgram = (name: ProgramName): name is Extract<ProgramName, `kube${string}`> =>
   name.startsWith('kube');
 
 /** The three binaries that must have the same minor version, as the Kubernetes version skew policy requires. */
@@ -71,7 +71,7 @@ export function pinnedVersion(name: ProgramName): string {
 }
 
 /** The version that a binary's Go recipe builds. */
-export const builtVersion = (name: ProgramName): string => recipes[recipesOf(name)[0]].version;
+export const builtVersion = (name: ProgramName): string => buildRecipes[recipesOf(name)[0]].version;
 
 /** The conda-forge package that contains a binary, if there is one. */
 export function condaPackageOf(name: ProgramName): CondaPackage | undefined {
@@ -95,7 +95,7 @@ export function oldestVersion(name: ProgramName): string {
  * Returns why a binary on the PATH cannot be used, or undefined if it can. It is rejected if it is too old or, for
  * Temporal, has a different major version.
  */
-export function refuseVersion(name: ProgramName, version: Version | undefined): string | undefined {
+export function findVersionProblem(name: ProgramName, version: Version | undefined): string | undefined {
   if (version === undefined) return 'it does not report its version';
   const oldest = parseVersion(oldestVersion(name))!;
   if (compareVersions(version, oldest) < 0) {
@@ -116,7 +116,7 @@ export async function buildFolder(
   name: BuildRecipe['name'],
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<string> {
-  const recipe = recipes[name];
+  const recipe = buildRecipes[name];
   return join(cacheDir(env), `${name}-${recipe.version}-${await recipeDigest(recipe)}`);
 }
 
@@ -126,7 +126,7 @@ export function condaFolder({ name, version }: CondaPackage, env: NodeJS.Process
 }
 
 /** Runs a binary to read its version. Returns undefined if it does not run or prints no version. */
-export function readVersion(name: ProgramName, path: string): Promise<Version | undefined> {
+export function readProgramVersion(name: ProgramName, path: string): Promise<Version | undefined> {
   return programVersion(path, VERSION_ARGUMENTS[name]);
 }
 
@@ -134,13 +134,13 @@ export function readVersion(name: ProgramName, path: string): Promise<Version | 
  * Searches for binaries on the PATH, then in the cache, without installing anything. The three control plane binaries
  * always come from the same place and have the same minor version.
  */
-export async function lookup(
+export async function lookupPrograms(
   names: readonly ProgramName[],
   env: NodeJS.ProcessEnv = process.env,
   atLeast: MinimumVersions = {},
 ): Promise<LookupResult> {
   const result = await lookupOnPath(names, env, atLeast);
-  keepWholeControlPlane(names, result);
+  rejectPartialControlPlane(names, result);
   const missing = names.filter((name) => result.found[name] === undefined);
   const groups = [
     missing.filter((name) => controlPlane.includes(name)),
@@ -158,14 +158,14 @@ async function lookupOnPath(
   const result: LookupResult = { found: {}, rejected: [] };
   const candidates = await Promise.all(
     names.map(async (name) => {
-      const path = await onPath(name, env);
-      return path === undefined ? [] : [{ name, path, parsed: await readVersion(name, path) }];
+      const path = await findOnPath(name, env);
+      return path === undefined ? [] : [{ name, path, parsed: await readProgramVersion(name, path) }];
     }),
   );
   for (const { name, path, parsed } of candidates.flat()) {
     const version = parsed === undefined ? '' : formatVersion(parsed);
     const reason =
-      refuseVersion(name, parsed) ??
+      findVersionProblem(name, parsed) ??
       (meetsMinimum(name, version, atLeast)
         ? undefined
         : `version ${version} is older than ${atLeast[name]}, which wrote this data directory`);
@@ -222,7 +222,7 @@ export async function cachedCopies(
     .sort((a, b) => compareVersions(parseVersion(b.version)!, parseVersion(a.version)!));
 }
 
-function keepWholeControlPlane(names: readonly ProgramName[], result: LookupResult): void {
+function rejectPartialControlPlane(names: readonly ProgramName[], result: LookupResult): void {
   const wanted = controlPlane.filter((name) => names.includes(name));
   const found = wanted.flatMap((name) => result.found[name] ?? []);
   const minors = new Set(found.map((program) => program.version.split('.').slice(0, 2).join('.')));
@@ -236,7 +236,7 @@ function keepWholeControlPlane(names: readonly ProgramName[], result: LookupResu
 }
 
 /** Returns the first executable with this name on the PATH. */
-export async function onPath(name: string, env: NodeJS.ProcessEnv): Promise<string | undefined> {
+export async function findOnPath(name: string, env: NodeJS.ProcessEnv): Promise<string | undefined> {
   for (const folder of (env['PATH'] ?? '').split(delimiter)) {
     if (folder === '') continue;
     const path = join(folder, name);

@@ -44,7 +44,7 @@ export function goTarget(platform: string = process.platform, arch: string = pro
 }
 
 /** Downloads one binary. */
-export type Fetcher = (onBytes: (received: number) => void) => Promise<Buffer>;
+export type BinaryFetcher = (onBytes: (received: number) => void) => Promise<Buffer>;
 
 /**
  * Downloads a Kubernetes binary from the release bucket and verifies it against the published digest.
@@ -56,7 +56,7 @@ export function kubernetesRelease(
   program: string,
   target: GoTarget,
   sources: ReleaseSources = officialSources,
-): Fetcher | undefined {
+): BinaryFetcher | undefined {
   if (target.os !== 'linux' && program !== 'kubectl') return undefined;
   const url = `${sources.kubernetes}/release/v${versions.kubernetes}/bin/${target.os}/${target.arch}/${program}`;
   return async (onBytes) => {
@@ -72,7 +72,7 @@ export function helmRelease(
   downloader: Downloader,
   { os, arch }: GoTarget,
   sources: ReleaseSources = officialSources,
-): Fetcher {
+): BinaryFetcher {
   const file = `helm-v${versions.helm}-${os}-${arch}.tar.gz`;
   return async (onBytes) => {
     const url = `${sources.helm}/${file}`;
@@ -150,7 +150,7 @@ export function githubRelease(
   downloader: Downloader,
   asset: GithubAsset,
   sources: ReleaseSources = officialSources,
-): Fetcher {
+): BinaryFetcher {
   return async (onBytes) => {
     const api = `${sources.githubApi}/repos/${asset.repository}/releases/tags/${asset.tag}`;
     const release = JSON.parse((await downloader.fetch(api)).toString('utf8')) as {

@@ -7,7 +7,7 @@ import {
   buildFolder,
   type FoundProgram,
   isExecutable,
-  lookup,
+  lookupPrograms,
   type LookupResult,
   meetsMinimum,
   type MinimumVersions,
@@ -40,23 +40,24 @@ export async function findPrograms<Name extends ProgramName>(
 ): Promise<Programs<Name>> {
   const { names, progress, env = process.env, atLeast = {} } = options;
   const missingIn = ({ found }: LookupResult): Name[] => names.filter((name) => found[name] === undefined);
-  const first = await lookup(names, env, atLeast);
+  const first = await lookupPrograms(names, env, atLeast);
   for (const { name, path, reason } of first.rejected)
     progress({ kind: 'notice', subject: name, message: `${path} is not used: ${reason}` });
   if (missingIn(first).length === 0) return first.found as Programs<Name>;
-  refuseDowngrade(missingIn(first), atLeast);
+  rejectDowngrade(missingIn(first), atLeast);
   return withCacheLock(env, progress, async () => {
     // Another process may have installed them while this one waited for the lock.
-    const missing = await withKubectl(missingIn(await lookup(names, env, atLeast)), env);
+    const missing = await withKubectl(missingIn(await lookupPrograms(names, env, atLeast)), env);
     const downloader = createDownloader(env);
     try {
       await installPrograms(missing, { downloader, progress, env, atLeast });
     } finally {
       await downloader.close();
     }
-    const last = await lookup(names, env, atLeast);
-    const lost = missingIn(last);
-    if (lost.length > 0) throw new Error(`installed but not found in ${cacheDir(env)}: ${lost.join(', ')}`);
+    const last = await lookupPrograms(names, env, atLeast);
+    const stillMissing = missingIn(last);
+    if (stillMissing.length > 0)
+      throw new Error(`installed but not found in ${cacheDir(env)}: ${stillMissing.join(', ')}`);
     return last.found as Programs<Name>;
   });
 }
@@ -67,11 +68,11 @@ async function withKubectl(
   env: NodeJS.ProcessEnv,
 ): Promise<readonly ProgramName[]> {
   if (!missing.includes('kube-apiserver') || missing.includes('kubectl')) return missing;
-  const { found } = await lookup(['kubectl'], env);
+  const { found } = await lookupPrograms(['kubectl'], env);
   return found.kubectl === undefined ? [...missing, 'kubectl'] : missing;
 }
 
-function refuseDowngrade(missing: readonly ProgramName[], atLeast: MinimumVersions): void {
+function rejectDowngrade(missing: readonly ProgramName[], atLeast: MinimumVersions): void {
   const name = missing.find((each) => !meetsMinimum(each, pinnedVersion(each), atLeast));
   if (name === undefined) return;
   throw new Error(

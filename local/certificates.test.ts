@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { certificateEndpoint } from '../kube/certificate-endpoint.js';
 import { createEndpointClient } from '../kube/client.js';
 import { CertificateAuthority } from './certificates.js';
-import { kubeconfig, parseKubeconfig } from './kubeconfig.js';
+import { renderKubeconfig, parseKubeconfig } from './kubeconfig.js';
 
 let folder: string;
 beforeEach(async () => {
@@ -35,7 +35,13 @@ describe('CertificateAuthority', () => {
     });
     await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
     const url = `https://127.0.0.1:${(listener.address() as AddressInfo).port}`;
-    const text = kubeconfig({ name: 'x', server: url, ca: ca.certificate, user: 'drover:admin', ...client });
+    const text = renderKubeconfig({
+      name: 'x',
+      server: url,
+      ca: ca.certificate,
+      user: 'drover:admin',
+      ...client,
+    });
     const kube = createEndpointClient(certificateEndpoint(parseKubeconfig(text)));
     expect(await kube.raw({ method: 'GET', path: '/' })).toBe('ok');
     expect({ ...(subject as object) }).toEqual({ CN: 'drover:admin', O: 'system:masters' });

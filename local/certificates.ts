@@ -1,9 +1,14 @@
 import { existsSync } from 'node:fs';
 import { chmod, mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { issueCertificate, makeAuthority, makeSigningKeys, validFor } from '../runtime/x509.js';
+import {
+  issueCertificate,
+  createCertificateAuthority,
+  generateSigningKeyPair,
+  validFor,
+} from '../runtime/x509.js';
 import type { CertificateRequest, KeyPair, Validity } from '../runtime/x509.js';
-import { writeWhole } from './state.js';
+import { writePrivateFileAtomically } from './state.js';
 
 const lifetimeMs = 10 * 365 * 24 * 60 * 60 * 1000;
 
@@ -24,8 +29,8 @@ export class CertificateAuthority {
   static async open(folder: string, name: string): Promise<CertificateAuthority> {
     await mkdir(folder, { recursive: true, mode: 0o700 });
     await chmod(folder, 0o700);
-    const make = (): Promise<KeyPair> => makeAuthority(`drover embedded ${name}`, tenYears());
-    return new CertificateAuthority(folder, await keptPair(folder, name, make));
+    const create = (): Promise<KeyPair> => createCertificateAuthority(`drover embedded ${name}`, tenYears());
+    return new CertificateAuthority(folder, await loadOrCreatePair(folder, name, create));
   }
 
   /** The CA certificate in PEM format. */
@@ -40,35 +45,41 @@ export class CertificateAuthority {
    */
   async issue(request: Omit<CertificateRequest, 'validity'> & { name: string }): Promise<KeyPair> {
     const { name, ...rest } = request;
-    return keptPair(this.#folder, name, () =>
+    return loadOrCreatePair(this.#folder, name, () =>
       issueCertificate(this.#pair, { ...rest, validity: tenYears() }),
     );
   }
 }
 
 /** Creates the signing key pair for service account tokens if it does not exist, and returns its files. */
-export async function serviceAccountKeys(folder: string): Promise<{ privateKey: string; publicKey: string }> {
+export async function ensureServiceAccountKeys(
+  folder: string,
+): Promise<{ privateKey: string; publicKey: string }> {
   const privateKey = join(folder, 'service-account.key');
   const publicKey = join(folder, 'service-account.pub');
   if (!existsSync(publicKey)) {
-    const keys = await makeSigningKeys();
-    await writeWhole(privateKey, keys.privateKey);
-    await writeWhole(publicKey, keys.publicKey);
+    const keys = await generateSigningKeyPair();
+    await writePrivateFileAtomically(privateKey, keys.privateKey);
+    await writePrivateFileAtomically(publicKey, keys.publicKey);
   }
   return { privateKey, publicKey };
 }
 
 /** Loads a certificate and its key from a directory, creating them if they do not exist. */
-async function keptPair(folder: string, name: string, make: () => Promise<KeyPair>): Promise<KeyPair> {
+async function loadOrCreatePair(
+  folder: string,
+  name: string,
+  create: () => Promise<KeyPair>,
+): Promise<KeyPair> {
   const certFile = join(folder, `${name}.crt`);
   const keyFile = join(folder, `${name}.key`);
   if (existsSync(certFile)) {
     return { cert: await readFile(certFile, 'utf8'), key: await readFile(keyFile, 'utf8') };
   }
-  const pair = await make();
+  const pair = await create();
   // Write the certificate last, so that its presence implies that the key exists.
-  await writeWhole(keyFile, pair.key);
-  await writeWhole(certFile, pair.cert);
+  await writePrivateFileAtomically(keyFile, pair.key);
+  await writePrivateFileAtomically(certFile, pair.cert);
   return pair;
 }
 

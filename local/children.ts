@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { answersOk } from './answers-ok.js';
+import { respondsOk } from './answers-ok.js';
 import { iacEnvironment } from './drover-server.js';
-import { ownEndpoints } from './off-limits.js';
+import { listBlockedEndpoints } from './off-limits.js';
 import type { ChildCommand } from './options.js';
 import type { DataPaths } from './paths.js';
 import type { ProcessSpec } from './processes.js';
@@ -60,7 +60,7 @@ export function childSpec(
       ...child.env,
     },
     log: join(context.paths.logs, `${name}.log`),
-    ready: () => answersOk(`http://127.0.0.1:${healthPort}/readyz`),
+    ready: () => respondsOk(`http://127.0.0.1:${healthPort}/readyz`),
     // After a restore of etcd or Temporal, they wait up to 90 s for the claim on the cluster ID (S6.18).
     readyTimeoutMs: child.readyTimeoutMs ?? 150_000,
   };
@@ -68,7 +68,7 @@ export function childSpec(
 
 /** Blocks actions from reaching the local environment's own endpoints. */
 function egressEnvironment(context: ChildContext): Record<string, string> {
-  const { never, temporalUi } = ownEndpoints(context);
+  const { never, temporalUi } = listBlockedEndpoints(context);
   return {
     DROVER_EGRESS_NEVER: [process.env.DROVER_EGRESS_NEVER ?? '', ...never].join(','),
     ...(temporalUi !== undefined && { DROVER_TEMPORAL_UI: temporalUi }),

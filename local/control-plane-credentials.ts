@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import type { KeyPair } from '../runtime/x509.js';
-import { CertificateAuthority, serviceAccountKeys } from './certificates.js';
-import { kubeconfig } from './kubeconfig.js';
+import { CertificateAuthority, ensureServiceAccountKeys } from './certificates.js';
+import { renderKubeconfig } from './kubeconfig.js';
 import type { DataPaths } from './paths.js';
-import { identities } from './rbac.js';
-import { writeWhole } from './state.js';
+import { localIdentities } from './rbac.js';
+import { writePrivateFileAtomically } from './state.js';
 
 /** A client certificate and key, plus the CA that verifies the server, all in PEM format. */
 export type ClientCredentials = KeyPair & { ca: string };
@@ -26,11 +26,11 @@ export interface ControlPlaneCredentials {
 const USERS = {
   'controller-manager': 'system:kube-controller-manager',
   scheduler: 'system:kube-scheduler',
-  kwok: identities.kwok,
-  bridge: identities.bridge,
-  worker: identities.worker,
-  server: identities.server,
-  clusternet: identities.clusternet,
+  kwok: localIdentities.kwok,
+  bridge: localIdentities.bridge,
+  worker: localIdentities.worker,
+  server: localIdentities.server,
+  clusternet: localIdentities.clusternet,
 } as const;
 const ADMIN = 'drover:admin';
 /** The first address of {@link SERVICE_RANGE}, at which pods reach the API server. */
@@ -40,18 +40,24 @@ const FIRST_SERVICE_ADDRESS = '10.0.0.1';
 export const SERVICE_RANGE = '10.0.0.0/24';
 
 /** Issues any missing certificates, and writes the kubeconfigs of the processes and the administrator. */
-export async function issueCredentials(paths: DataPaths, server: string): Promise<ControlPlaneCredentials> {
+export async function issueControlPlaneCredentials(
+  paths: DataPaths,
+  server: string,
+): Promise<ControlPlaneCredentials> {
   // etcd has its own CA, so that a Kubernetes user's certificate cannot access it.
   const etcdCa = await CertificateAuthority.open(paths.pki, 'etcd-ca');
   const ca = await CertificateAuthority.open(paths.pki, 'ca');
-  await issueServing(etcdCa, ca);
+  await issueServingCertificates(etcdCa, ca);
   const [etcdClient, admin, serviceAccounts] = await Promise.all([
     etcdCa.issue({ name: 'etcd-client', commonName: 'kube-apiserver', usage: ['client'] }),
     ca.issue({ name: 'admin', commonName: ADMIN, organizations: ['system:masters'], usage: ['client'] }),
-    serviceAccountKeys(paths.pki),
+    ensureServiceAccountKeys(paths.pki),
   ]);
   const write = (file: string, user: string, pair: KeyPair): Promise<void> =>
-    writeWhole(file, kubeconfig({ name: 'drover', server, ca: ca.certificate, user, ...pair }));
+    writePrivateFileAtomically(
+      file,
+      renderKubeconfig({ name: 'drover', server, ca: ca.certificate, user, ...pair }),
+    );
   const files = Object.entries(USERS).map(async ([name, user]) => {
     const file = join(paths.pki, `${name}.kubeconfig`);
     await write(file, user, await ca.issue({ name, commonName: user, usage: ['client'] }));
@@ -67,7 +73,10 @@ export async function issueCredentials(paths: DataPaths, server: string): Promis
 }
 
 /** Issues the serving certificates of etcd and the API server. */
-async function issueServing(etcdCa: CertificateAuthority, ca: CertificateAuthority): Promise<void> {
+async function issueServingCertificates(
+  etcdCa: CertificateAuthority,
+  ca: CertificateAuthority,
+): Promise<void> {
   const loopback = ['localhost', '127.0.0.1'];
   await etcdCa.issue({ name: 'etcd', commonName: 'etcd', hosts: loopback, usage: ['server', 'client'] });
   await ca.issue({

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { Agent } from 'undici';
 import type { KubeClient } from '../kube/client.js';
-import { answersOk } from './answers-ok.js';
+import { respondsOk } from './answers-ok.js';
 import { SERVICE_RANGE, type ControlPlaneCredentials } from './control-plane-credentials.js';
 import type {
   ControlPlaneOptions,
@@ -41,7 +41,7 @@ const controllers = [
 ];
 
 /** The credentials and files that are created before any process starts. */
-export interface LaidOut {
+export interface ControlPlaneFiles {
   credentials: ControlPlaneCredentials;
   admin: KubeClient;
   /** Configuration files. */
@@ -52,10 +52,10 @@ export interface LaidOut {
 /** Builds the process specs of a prepared control plane. */
 export function controlPlaneProcesses(
   options: ControlPlaneOptions,
-  laidOut: LaidOut,
+  files: ControlPlaneFiles,
 ): Record<ControlPlaneProcess, ProcessSpec> {
   const { paths, ports, programs } = options;
-  const { admin, credentials, schedulerConfig, stages } = laidOut;
+  const { admin, credentials, schedulerConfig, stages } = files;
   const etcd = `https://127.0.0.1:${ports.etcd}`;
   const etcdClient = new Agent({ connect: { ...credentials.etcdClient, timeout: 3000 } });
   const spec = (
@@ -73,7 +73,7 @@ export function controlPlaneProcesses(
     readyTimeoutMs: startTimeoutMs,
   });
   return {
-    etcd: spec('etcd', 'etcd', etcdArguments(options, etcd), () => answersOk(`${etcd}/health`, etcdClient)),
+    etcd: spec('etcd', 'etcd', etcdArguments(options, etcd), () => respondsOk(`${etcd}/health`, etcdClient)),
     apiserver: spec(
       'apiserver',
       'kube-apiserver',

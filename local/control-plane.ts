@@ -2,12 +2,12 @@ import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { certificateEndpoint } from '../kube/certificate-endpoint.js';
 import { createEndpointClient, type KubeClient } from '../kube/client.js';
-import { issueCredentials } from './control-plane-credentials.js';
+import { issueControlPlaneCredentials } from './control-plane-credentials.js';
 import type { ControlPlaneOptions, ControlPlaneProcess } from './control-plane-options.js';
 import { controlPlaneProcesses } from './control-plane-processes.js';
-import { stagesFile } from './fake-node/stages.js';
+import { buildKwokStages } from './fake-node/stages.js';
 import type { ProcessSpec } from './processes.js';
-import { writeWhole } from './state.js';
+import { writePrivateFileAtomically } from './state.js';
 
 /** A prepared control plane. Its files are written, but no process is started. */
 export interface ControlPlane {
@@ -20,21 +20,24 @@ export interface ControlPlane {
 }
 
 /** Writes the certificates, kubeconfigs and configuration files, and returns the spec of each process. */
-export async function layOutControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
+export async function prepareControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
   const { paths, ports } = options;
   const server = `https://127.0.0.1:${ports.apiserver}`;
-  const credentials = await issueCredentials(paths, server);
+  const credentials = await issueControlPlaneCredentials(paths, server);
   const schedulerConfig = join(paths.data, 'scheduler.yaml');
   const stages = join(paths.data, 'stages.yaml');
-  await writeWhole(schedulerConfig, schedulerConfiguration(credentials.kubeconfigs.scheduler));
-  await writeWhole(stages, stagesFile());
+  await writePrivateFileAtomically(
+    schedulerConfig,
+    schedulerConfiguration(credentials.kubeconfigs.scheduler),
+  );
+  await writePrivateFileAtomically(stages, buildKwokStages());
   const admin = createEndpointClient(certificateEndpoint({ server, ...credentials.admin }));
-  const { bridge, worker, server: states, clusternet } = credentials.kubeconfigs;
+  const { bridge, worker, server: stateServer, clusternet } = credentials.kubeconfigs;
   return {
     server,
     specs: controlPlaneProcesses(options, { credentials, admin, schedulerConfig, stages }),
     admin,
-    kubeconfigs: { bridge, worker, server: states, clusternet },
+    kubeconfigs: { bridge, worker, server: stateServer, clusternet },
   };
 }
 

@@ -2,7 +2,7 @@ import { chmod, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { dataDirProblem, makeDataDir } from './data-dir.js';
+import { dataDirProblem, createDataDir } from './data-dir.js';
 import { doctor, up } from './index.js';
 
 let folder: string;
@@ -19,7 +19,7 @@ describe('a data directory', () => {
     const root = join(folder, 'a', 'b');
     expect(await dataDirProblem(root)).toBeUndefined();
     expect(await readdir(folder)).toEqual([]);
-    await makeDataDir(root);
+    await createDataDir(root);
     expect(await readdir(join(folder, 'a'))).toEqual(['b']);
   });
 
@@ -47,7 +47,7 @@ describe('a data directory', () => {
       await chmod(folder, 0o500);
       for (const dataDir of [folder, join(folder, 'new')]) {
         const problem = `${folder} cannot be written: permission denied`;
-        await expect(makeDataDir(dataDir)).rejects.toThrow(problem);
+        await expect(createDataDir(dataDir)).rejects.toThrow(problem);
         expect(await doctor({ dataDir })).toContainEqual(
           expect.objectContaining({ subject: 'data dir', level: 'problem', message: problem }),
         );

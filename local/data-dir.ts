@@ -18,7 +18,7 @@ export async function dataDirProblem(root: string): Promise<string | undefined> 
     await access(folder, constants.W_OK | constants.X_OK);
     return undefined;
   } catch (error) {
-    return `${folder} cannot be written: ${wordsFor(error)}`;
+    return `${folder} cannot be written: ${describeSystemError(error)}`;
   }
 }
 
@@ -27,21 +27,21 @@ export async function dataDirProblem(root: string): Promise<string | undefined> 
  *
  * @throws Error with a user-facing message if it cannot be created or written
  */
-export async function makeDataDir(root: string): Promise<void> {
+export async function createDataDir(root: string): Promise<void> {
   const problem = await dataDirProblem(root);
-  if (problem !== undefined) throw unusable(root, problem);
+  if (problem !== undefined) throw unusableDataDirError(root, problem);
   try {
     await mkdir(root, { recursive: true, mode: 0o700 });
   } catch (error) {
-    throw unusable(root, `it cannot be created: ${wordsFor(error)}`, error);
+    throw unusableDataDirError(root, `it cannot be created: ${describeSystemError(error)}`, error);
   }
 }
 
-const unusable = (root: string, problem: string, cause?: unknown): Error =>
+const unusableDataDirError = (root: string, problem: string, cause?: unknown): Error =>
   new Error(`the data dir ${root} cannot be used: ${problem}; ${DATA_DIR_ADVICE}`, { cause });
 
 /** Describes the error code of a system call. */
-export function wordsFor(error: unknown): string {
+export function describeSystemError(error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
   switch (code) {
     case 'EACCES':

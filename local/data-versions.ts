@@ -34,14 +34,14 @@ const UNRECORDED = [
   },
 ] as const;
 
-const recordOf = (paths: DataPaths): string => join(paths.data, 'versions.json');
+const versionsFile = (paths: DataPaths): string => join(paths.data, 'versions.json');
 
 /**
  * Returns the oldest versions that may open a data directory.
  * @throws Error if the record is corrupt
  */
 export async function readDataVersions(paths: DataPaths): Promise<MinimumVersions> {
-  const versions = await readRecord(recordOf(paths));
+  const versions = await readRecord(versionsFile(paths));
   for (const { name, data, log, line, assumed } of UNRECORDED) {
     if (versions[name] !== undefined || !existsSync(paths[data])) continue;
     const text = await readFile(join(paths.logs, log), 'utf8').catch(() => '');
@@ -58,9 +58,9 @@ export async function recordDataVersions(
   paths: DataPaths,
   programs: Partial<Record<ProgramName, FoundProgram>>,
 ): Promise<void> {
-  const versions = await readRecord(recordOf(paths));
+  const versions = await readRecord(versionsFile(paths));
   for (const name of WRITERS) versions[name] = programs[name]?.version ?? versions[name];
-  await writeJson(recordOf(paths), versions);
+  await writeJson(versionsFile(paths), versions);
 }
 
 async function readRecord(file: string): Promise<MinimumVersions> {

@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import { errorMessage } from '../api/core/errors.js';
 import { findCondaClient } from './binaries-conda.js';
 import {
-  lookup,
+  lookupPrograms,
   meetsMinimum,
   type MinimumVersions,
   oldestVersion,
@@ -22,7 +22,7 @@ import { kafkaFinding } from './hubs/kafka.js';
 import { cacheDir, dataPaths } from './paths.js';
 import { formatVersion, parseVersion } from './program-version.js';
 import { isPortFree } from './ports.js';
-import { isAlive, processNames, readState } from './state.js';
+import { isRecordedProcessAlive, processNames, readState } from './state.js';
 import { status } from './status.js';
 
 export interface DoctorOptions {
@@ -43,24 +43,24 @@ const bytesForData = 1e9;
 export async function doctor(options: DoctorOptions): Promise<Finding[]> {
   const env = options.env ?? process.env;
   const atLeast = await readDataVersions(dataPaths(options.dataDir));
-  const programs = await lookup(programNames, env, atLeast);
+  const programs = await lookupPrograms(programNames, env, atLeast);
   const missing = programNames.filter((name) => programs.found[name] === undefined);
   return [
-    ...machine(),
+    ...machineFindings(),
     ...programFindings(programs, missing, atLeast),
     ...(await engineFindings(env)),
     kafkaFinding(env),
-    ...(await installers(missing, env)),
-    ...(await disk(options.dataDir, missing, env)),
-    ...environment(env),
+    ...(await installerFindings(missing, env)),
+    ...(await diskFindings(options.dataDir, missing, env)),
+    ...environmentFindings(env),
     ...(await dataDirFindings(options)),
   ];
 }
 
-function machine(): Finding[] {
+function machineFindings(): Finding[] {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  const fresh = major > nodeNeeded[0] || (major === nodeNeeded[0] && minor >= nodeNeeded[1]);
-  const node: Finding = fresh
+  const isSupported = major > nodeNeeded[0] || (major === nodeNeeded[0] && minor >= nodeNeeded[1]);
+  const node: Finding = isSupported
     ? { subject: 'node', level: 'ok', message: process.versions.node }
     : {
         subject: 'node',
@@ -85,7 +85,7 @@ function machine(): Finding[] {
 }
 
 function programFindings(
-  programs: Awaited<ReturnType<typeof lookup>>,
+  programs: Awaited<ReturnType<typeof lookupPrograms>>,
   missing: readonly ProgramName[],
   atLeast: MinimumVersions,
 ): Finding[] {
@@ -121,9 +121,12 @@ function missingFinding(name: ProgramName, atLeast: MinimumVersions): Finding {
 }
 
 /** Go, conda and Python matter only if they could install a binary that is missing. */
-async function installers(missing: readonly ProgramName[], env: NodeJS.ProcessEnv): Promise<Finding[]> {
+async function installerFindings(
+  missing: readonly ProgramName[],
+  env: NodeJS.ProcessEnv,
+): Promise<Finding[]> {
   const buildable = missing.some((name) => name !== 'temporal');
-  const go = await output('go', ['version'], env);
+  const go = await commandOutput('go', ['version'], env);
   const goVersion = parseVersion(
     (go ?? '').replace(/go(\d+\.\d+)(\s|$)/, 'go$1.0 ').replace('go1.', 'go 1.'),
   );
@@ -153,7 +156,7 @@ async function installers(missing: readonly ProgramName[], env: NodeJS.ProcessEn
   if (conda !== undefined && missing.length > 0)
     findings.push({ subject: 'conda', level: 'ok', message: `${conda} is tried before anything is built` });
   if (missing.includes('temporal')) {
-    const pip = await output('python3', ['-m', 'pip', '--version'], env);
+    const pip = await commandOutput('python3', ['-m', 'pip', '--version'], env);
     findings.push(
       pip === undefined
         ? {
@@ -169,18 +172,23 @@ async function installers(missing: readonly ProgramName[], env: NodeJS.ProcessEn
   return findings;
 }
 
-function output(command: string, args: string[], env: NodeJS.ProcessEnv): Promise<string | undefined> {
+function commandOutput(command: string, args: string[], env: NodeJS.ProcessEnv): Promise<string | undefined> {
   return new Promise((resolve) => {
     execFile(command, args, { timeout: 10_000, env }, (error, stdout) => resolve(error ? undefined : stdout));
   });
 }
 
-async function disk(
+async function diskFindings(
   dataDir: string,
   missing: readonly ProgramName[],
   env: NodeJS.ProcessEnv,
 ): Promise<Finding[]> {
-  const room = async (subject: string, folder: string, needed: number, what: string): Promise<Finding> => {
+  const checkFreeSpace = async (
+    subject: string,
+    folder: string,
+    needed: number,
+    what: string,
+  ): Promise<Finding> => {
     let existing = folder;
     while (!existsSync(existing)) existing = dirname(existing);
     const { bavail, bsize } = await statfs(existing);
@@ -196,14 +204,14 @@ async function disk(
         };
   };
   return [
-    await room('data dir', dataPaths(dataDir).root, bytesForData, 'the data dir'),
+    await checkFreeSpace('data dir', dataPaths(dataDir).root, bytesForData, 'the data dir'),
     ...(missing.length > 0
-      ? [await room('cache', cacheDir(env), bytesForBuild, 'downloading or building the binaries')]
+      ? [await checkFreeSpace('cache', cacheDir(env), bytesForBuild, 'downloading or building the binaries')]
       : []),
   ];
 }
 
-function environment(env: NodeJS.ProcessEnv): Finding[] {
+function environmentFindings(env: NodeJS.ProcessEnv): Finding[] {
   const kubeconfig = env['KUBECONFIG'];
   return kubeconfig
     ? [
@@ -218,7 +226,7 @@ function environment(env: NodeJS.ProcessEnv): Finding[] {
 }
 
 /** The processes keep running after an uninstall. */
-const REINSTALL =
+const REINSTALL_ADVICE =
   'to reinstall them, run "drover up" with the same options; to stop the remaining processes, run "drover down"';
 
 async function dataDirFindings(options: DoctorOptions): Promise<Finding[]> {
@@ -255,11 +263,11 @@ async function dataDirFindings(options: DoctorOptions): Promise<Finding[]> {
     ...found.installed.map(({ name, problem }): Finding =>
       problem === undefined
         ? { subject: name, level: 'ok', message: 'installed' }
-        : { subject: name, level: 'problem', message: problem, advice: REINSTALL },
+        : { subject: name, level: 'problem', message: problem, advice: REINSTALL_ADVICE },
     ),
   );
   if (found.summary === 'down') findings.push(...(await portFindings(state.ports)));
-  for (const name of processNames) if (await isAlive(state.processes[name])) return findings;
+  for (const name of processNames) if (await isRecordedProcessAlive(state.processes[name])) return findings;
   return [
     ...findings,
     { subject: 'data dir', level: 'ok', message: `${paths.root} is down; its data is kept` },

@@ -1,10 +1,10 @@
 import { rm } from 'node:fs/promises';
 import { withLock } from '../runtime/file-lock.js';
 import { dataPaths } from './paths.js';
-import { stopStand } from './placement/records.js';
+import { stopSimClusters } from './placement/records.js';
 import { stopProcess, type StopOutcome } from './processes.js';
 import type { Progress } from './progress.js';
-import { readState, writeJson, type ProcessName, type State } from './state.js';
+import { readState, writeJson, type ProcessName, type LocalState } from './state.js';
 
 export interface DownOptions {
   dataDir: string;
@@ -21,7 +21,7 @@ export interface DownResult {
 }
 
 /** Each process stops before its dependencies. Processes in the same group stop concurrently. */
-const order: readonly (readonly ProcessName[])[] = [
+const STOP_ORDER: readonly (readonly ProcessName[])[] = [
   ['operatorWorker', 'operatorBridge'],
   ['oceanbase'],
   ['worker', 'bridge'],
@@ -50,14 +50,14 @@ export async function down(options: DownOptions): Promise<DownResult> {
   return withLock(paths.lock, { timeoutMs: 10 * 60 * 1000, onWait }, async () => {
     const state = await readState(paths.state);
     if (state === undefined) return { known: false, processes: {} };
-    const stopSite = (records: State['processes'], site: string): Promise<unknown> =>
+    const stopSite = (records: LocalState['processes'], site: string): Promise<unknown> =>
       stopInOrder(records, {
         ...options,
         progress: (event) => options.progress({ ...event, subject: `${site}: ${event.subject}` }),
       });
-    await stopStand(paths, stopSite);
+    await stopSimClusters(paths, stopSite);
     const processes = await stopInOrder(state.processes, options);
-    const stopped: State = { ...state, processes: {} };
+    const stopped: LocalState = { ...state, processes: {} };
     await writeJson(paths.state, stopped);
     await rm(paths.endpoints, { force: true });
     // Do not leave a copy of the user's own credentials behind.
@@ -73,25 +73,25 @@ export async function down(options: DownOptions): Promise<DownResult> {
 
 /** Stops the given processes, each before its dependencies. */
 export async function stopInOrder(
-  records: State['processes'],
+  records: LocalState['processes'],
   options: Pick<DownOptions, 'progress' | 'graceMs'>,
 ): Promise<Partial<Record<ProcessName, StopOutcome>>> {
   const outcomes: Partial<Record<ProcessName, StopOutcome>> = {};
-  for (const row of order) {
+  for (const group of STOP_ORDER) {
     await Promise.all(
-      row.map(async (name) => {
+      group.map(async (name) => {
         const record = records[name];
         if (record === undefined) return;
         const started = Date.now();
         const outcome = await stopProcess(record, options.graceMs ?? 10_000);
         outcomes[name] = outcome;
         const elapsedSeconds = Math.round((Date.now() - started) / 100) / 10;
-        const words = {
+        const messages = {
           stopped: 'stopped',
           killed: 'killed: it did not exit in time',
           'was-not-running': 'was not running',
         };
-        options.progress({ kind: 'done', subject: name, message: words[outcome], elapsedSeconds });
+        options.progress({ kind: 'done', subject: name, message: messages[outcome], elapsedSeconds });
       }),
     );
   }

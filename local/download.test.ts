@@ -19,14 +19,14 @@ const linux = { os: 'linux', arch: 'amd64' } as const;
 
 let server: Server;
 let files: Record<string, string>;
-let asked: string[];
+let requests: string[];
 let sources: ReleaseSources;
 let downloader: Downloader;
 beforeEach(async () => {
   files = {};
-  asked = [];
+  requests = [];
   server = createServer((request, response) => {
-    asked.push(request.url!);
+    requests.push(request.url!);
     const content = files[request.url!];
     response.statusCode = content === undefined ? 404 : 200;
     response.end(content);
@@ -63,17 +63,17 @@ describe('a Python wheel when pip is unavailable', () => {
   });
 
   it('sends the password in the index URL and keeps it out of errors', async () => {
-    const heard: unknown[] = [];
-    server.on('request', ({ headers }) => heard.push(headers.authorization));
+    const authorizations: unknown[] = [];
+    server.on('request', ({ headers }) => authorizations.push(headers.authorization));
     const index = sources.github.replace('//', '//me:s%40cret@');
     const failure = await get({ PIP_INDEX_URL: index }).catch((error: unknown) => String(error));
     expect(failure).toContain(`; ${sources.github}/tool/ returned 404`);
-    expect(heard).toEqual([`Basic ${btoa('me:s@cret')}`]);
+    expect(authorizations).toEqual([`Basic ${btoa('me:s@cret')}`]);
   });
 
   it('names the variable to set when no index is configured', async () => {
     await expect(get({})).rejects.toThrow('without pip, set PIP_INDEX_URL');
-    expect(asked).toEqual([]);
+    expect(requests).toEqual([]);
   });
 });
 
@@ -95,7 +95,7 @@ describe('a Kubernetes release', () => {
   it('is rejected when no digest is published', async () => {
     files = { [path]: 'program' };
     await expect(get()).rejects.toThrow(/\.sha256 returned 404/);
-    expect(asked).toEqual([`${path}.sha256`]);
+    expect(requests).toEqual([`${path}.sha256`]);
   });
 
   it('does not exist for the server binaries on macOS', () => {
@@ -120,7 +120,7 @@ describe('a GitHub release', () => {
   it('is not downloaded when GitHub has no digest for it', async () => {
     files = { [api]: JSON.stringify({ assets: [{ name: asset.file, digest: null }] }), [file]: 'kwok' };
     await expect(get()).rejects.toThrow(/publishes no SHA-256 for kwok-linux-amd64/);
-    expect(asked).toEqual([api]);
+    expect(requests).toEqual([api]);
   });
 });
 
@@ -142,7 +142,7 @@ describe('the downloader', () => {
     await new Promise((resolve) => server.once('listening', resolve));
     files = { '/x': 'x' };
     await expect(downloader.fetch(url)).rejects.toThrow('cannot be reached');
-    expect(asked).toEqual([]);
+    expect(requests).toEqual([]);
   });
 
   it('reports download progress', async () => {

@@ -16,7 +16,7 @@ export interface Downloader {
 
 const connectTimeoutMs = 3000;
 /** The time from the request to the first byte of the response, including name resolution and redirects. */
-const answerTimeoutMs = 8000;
+const responseTimeoutMs = 8000;
 /** A download that receives no data for this long is aborted. */
 const stallTimeoutMs = 20_000;
 
@@ -26,17 +26,17 @@ export function createDownloader(env: NodeJS.ProcessEnv = process.env): Download
   const connect = { timeout: connectTimeoutMs };
   const options = { connect, bodyTimeout: stallTimeoutMs };
   const dispatcher: Dispatcher = proxied ? new EnvHttpProxyAgent(options) : new Agent(options);
-  const dead = new Map<string, string>();
+  const unreachable = new Map<string, string>();
   return {
     async fetch(address, { accept, onBytes } = {}) {
       const { url, authorization } = withoutCredentials(address);
       const host = new URL(url).host;
-      const reason = dead.get(host);
+      const reason = unreachable.get(host);
       if (reason !== undefined) throw new Error(`${host} cannot be reached (${reason})`);
       const controller = new AbortController();
       const timer = setTimeout(
-        () => controller.abort(new Error(`no response after ${answerTimeoutMs / 1000} s`)),
-        answerTimeoutMs,
+        () => controller.abort(new Error(`no response after ${responseTimeoutMs / 1000} s`)),
+        responseTimeoutMs,
       );
       let response;
       try {
@@ -51,7 +51,7 @@ export function createDownloader(env: NodeJS.ProcessEnv = process.env): Download
       } catch (error) {
         const cause = (error as { cause?: { code?: string; message?: string } }).cause;
         const why = cause?.code ?? cause?.message ?? errorMessage(error);
-        dead.set(host, why);
+        unreachable.set(host, why);
         throw new Error(`${host} cannot be reached (${why})`, { cause: error });
       } finally {
         clearTimeout(timer);

@@ -1,18 +1,18 @@
 import { chmod, mkdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { newSealKey } from '../api/core/seal.js';
-import { keyFolder } from '../runtime/encryption/key-folder.js';
-import { openKeyRing, type KeyRing } from '../runtime/encryption/key-ring.js';
-import { mintToken, readToken } from '../components/terraform/shared/server-tokens.js';
-import { answersOk } from './answers-ok.js';
+import { createDirectoryKeySource } from '../runtime/encryption/key-folder.js';
+import { openKeyring, type Keyring } from '../runtime/encryption/key-ring.js';
+import { mintServerToken, verifyServerToken } from '../components/terraform/shared/server-tokens.js';
+import { respondsOk } from './answers-ok.js';
 import type { ChildCommand } from './options.js';
 import type { DataPaths } from './paths.js';
 import type { ProcessSpec } from './processes.js';
 import { serverUrl } from './server-url.js';
-import { writeWhole, type PortName } from './state.js';
+import { writePrivateFileAtomically, type PortName } from './state.js';
 
 /** The components that get a token for the server. */
-const BEARERS = ['bridge', 'worker'] as const;
+const TOKEN_HOLDERS = ['bridge', 'worker'] as const;
 
 /**
  * Creates the store's keys and the bridge and worker tokens signed with them, readable only by their owner. Existing
@@ -22,23 +22,23 @@ export async function ensureServerFiles(paths: DataPaths): Promise<void> {
   const { keys, tokens, work } = paths.server;
   for (const folder of [paths.server.root, keys, work]) await mkdir(folder, { recursive: true, mode: 0o700 });
   await chmod(keys, 0o700);
-  const open = (): Promise<KeyRing> =>
+  const open = (): Promise<Keyring> =>
     // A failure to reload the keyring does not matter in this short-lived process.
-    openKeyRing({ source: keyFolder(keys), onFault: () => undefined });
-  if (Object.keys(await keyFolder(keys)()).length === 0) {
+    openKeyring({ source: createDirectoryKeySource(keys), onFault: () => undefined });
+  if (Object.keys(await createDirectoryKeySource(keys)()).length === 0) {
     const { id, value } = newSealKey(new Date());
     // Every file in the directory is read as a key, so the key must appear there atomically.
-    const draft = join(paths.server.root, id);
-    await writeWhole(draft, `${value}\n`);
-    await rename(draft, join(keys, id));
+    const tempFile = join(paths.server.root, id);
+    await writePrivateFileAtomically(tempFile, `${value}\n`);
+    await rename(tempFile, join(keys, id));
   }
-  const ring = await open();
-  for (const purpose of BEARERS) {
+  const keyring = await open();
+  for (const purpose of TOKEN_HOLDERS) {
     const file = tokens[purpose];
     const known = await readFile(file, 'utf8').catch(() => '');
-    const bearer = await readToken(ring, known.trim());
+    const bearer = await verifyServerToken(keyring, known.trim());
     if (bearer?.purpose === purpose) await chmod(file, 0o600);
-    else await writeWhole(file, `${await mintToken(ring, { purpose, id: '' })}\n`);
+    else await writePrivateFileAtomically(file, `${await mintServerToken(keyring, { purpose, id: '' })}\n`);
   }
 }
 
@@ -73,7 +73,7 @@ export function serverSpec(
       ...child.env,
     },
     log: join(paths.logs, 'server.log'),
-    ready: () => answersOk(`http://127.0.0.1:${ports.serverHealth}/readyz`),
+    ready: () => respondsOk(`http://127.0.0.1:${ports.serverHealth}/readyz`),
     readyTimeoutMs: 60_000,
   };
 }
@@ -83,7 +83,7 @@ export function serverSpec(
  * everything runs on the user's own machine, configurations may run as the worker.
  */
 export function iacEnvironment(
-  name: (typeof BEARERS)[number],
+  name: (typeof TOKEN_HOLDERS)[number],
   context: {
     paths: DataPaths;
     ports: Record<PortName, number>;

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { errorMessage } from '../api/core/errors.js';
 import { serverUrl } from './server-url.js';
-import type { State } from './state.js';
+import type { LocalState } from './state.js';
 
 /** The content of `endpoints.json`. Null means that this data directory does not run the component. */
 export interface Endpoints {
@@ -35,7 +35,7 @@ export interface Endpoints {
 
 /** The state, plus the addresses that it does not record. */
 export interface EndpointSources {
-  state: State;
+  state: LocalState;
   kubernetes: string;
   temporal: string;
   temporalNamespace: string;
@@ -43,7 +43,7 @@ export interface EndpointSources {
 }
 
 /** Builds the content of `endpoints.json`. */
-export function endpointsOf(sources: EndpointSources): Endpoints {
+export function buildEndpoints(sources: EndpointSources): Endpoints {
   const { processes, ports } = sources.state;
   const metrics = (name: 'bridge' | 'worker' | 'server'): string | null =>
     processes[name] === undefined ? null : `http://127.0.0.1:${ports[`${name}Metrics`]}/metrics`;

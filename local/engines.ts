@@ -6,11 +6,11 @@ import type { Finding } from './finding.js';
 import type { Progress } from './progress.js';
 
 /** Appends the cached copies of OpenTofu to `DROVER_ENGINES` in the given environment. */
-export async function withBuiltEngine(env: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEnv> {
+export async function withCachedEngines(env: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEnv> {
   const cached = (await cachedCopies('tofu', env)).map(({ path }) => dirname(path));
   if (cached.length === 0) return env;
-  const places = [env.DROVER_ENGINES ?? '', ...cached].filter((place) => place !== '');
-  return { ...env, DROVER_ENGINES: places.join(delimiter) };
+  const paths = [env.DROVER_ENGINES ?? '', ...cached].filter((entry) => entry !== '');
+  return { ...env, DROVER_ENGINES: paths.join(delimiter) };
 }
 
 /**
@@ -23,14 +23,14 @@ export async function ensureEngine(options: {
   env?: NodeJS.ProcessEnv;
 }): Promise<NodeJS.ProcessEnv> {
   const { progress, env = process.env } = options;
-  const { engines } = await findEngines(await withBuiltEngine(env));
+  const { engines } = await findEngines(await withCachedEngines(env));
   if (engines.length === 0) await findPrograms({ names: ['tofu'], progress, env });
-  return withBuiltEngine(env);
+  return withCachedEngines(env);
 }
 
 /** Returns the `doctor` findings for engines: the version and digest of each, or what to do if there is none. */
 export async function engineFindings(env: NodeJS.ProcessEnv): Promise<Finding[]> {
-  const { engines, passedOver } = await findEngines(await withBuiltEngine(env));
+  const { engines, passedOver } = await findEngines(await withCachedEngines(env));
   const found = await Promise.all(engines.map(describeEngine));
   return [
     ...found.map((message): Finding => ({ subject: 'engine', level: 'ok', message })),

@@ -28,26 +28,26 @@ export async function inspectInstalled(options: {
   webhooks: boolean;
 }): Promise<InstalledStatus[]> {
   const { kubeconfigFile, own, crdDir, webhooks } = options;
-  const definitions = (await readObjects(crdDir)).map(({ apiVersion, kind, metadata }) => ({
+  const crds = (await readObjects(crdDir)).map(({ apiVersion, kind, metadata }) => ({
     apiVersion,
     kind,
     name: metadata.name,
   }));
   const kube = await openCluster(kubeconfigFile, own);
   const [kinds, registrations] = await Promise.all([
-    missing(kube, definitions),
-    missing(kube, webhooks ? webhookConfigurations : []),
+    findMissing(kube, crds),
+    findMissing(kube, webhooks ? webhookConfigurations : []),
   ]);
-  const withoutKinds = kinds.map(({ name }) => name).join(', ');
-  const withoutWebhooks = registrations.map(({ plural, name }) => `${plural}/${name}`).join(', ');
+  const missingCrds = kinds.map(({ name }) => name).join(', ');
+  const missingWebhooks = registrations.map(({ plural, name }) => `${plural}/${name}`).join(', ');
   return [
-    { name: 'kinds', ...(withoutKinds !== '' && { problem: `not installed: ${withoutKinds}` }) },
+    { name: 'kinds', ...(missingCrds !== '' && { problem: `not installed: ${missingCrds}` }) },
     ...(webhooks
       ? [
           {
             name: 'webhooks' as const,
-            ...(withoutWebhooks !== '' && {
-              problem: `not registered: ${withoutWebhooks}; new objects are not validated`,
+            ...(missingWebhooks !== '' && {
+              problem: `not registered: ${missingWebhooks}; new objects are not validated`,
             }),
           },
         ]
@@ -59,8 +59,8 @@ export async function inspectInstalled(options: {
  * Returns the keys of the objects that do not exist.
  * @throws KubeError if the server does not respond
  */
-async function missing<K extends ObjectKey>(kube: KubeClient, keys: readonly K[]): Promise<K[]> {
-  const isThere = async (key: K): Promise<boolean> => {
+async function findMissing<K extends ObjectKey>(kube: KubeClient, keys: readonly K[]): Promise<K[]> {
+  const exists = async (key: K): Promise<boolean> => {
     try {
       return (await kube.get(key, { timeoutMs: REQUEST_TIMEOUT_MS })) !== undefined;
     } catch (error) {
@@ -68,6 +68,6 @@ async function missing<K extends ObjectKey>(kube: KubeClient, keys: readonly K[]
       throw error;
     }
   };
-  const found = await Promise.all(keys.map(isThere));
+  const found = await Promise.all(keys.map(exists));
   return keys.filter((_, index) => found[index] === false);
 }

@@ -13,7 +13,7 @@ export interface KubeconfigOptions {
 }
 
 /** Renders a kubeconfig as JSON, which is also valid YAML. Everything is inline, so that the file can be copied. */
-export function kubeconfig(options: KubeconfigOptions): string {
+export function renderKubeconfig(options: KubeconfigOptions): string {
   const base64 = (text: string): string => Buffer.from(text).toString('base64');
   const config = {
     apiVersion: 'v1',
@@ -40,7 +40,7 @@ export function kubeconfig(options: KubeconfigOptions): string {
 }
 
 /**
- * Parses the output of {@link kubeconfig}.
+ * Parses the output of {@link renderKubeconfig}.
  * @throws Error for any other kubeconfig
  */
 export function parseKubeconfig(text: string): { server: string; ca: string; cert: string; key: string } {

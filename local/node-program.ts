@@ -13,8 +13,8 @@ const HEAP_MB = { 'crd-bridge': 256, worker: 512, 'drover-server': 128 } as cons
  * @param main the path of the bundle, `dist/programs/<component>.js`
  * @param flags additional Node flags
  */
-export const nodeProgram = (
-  room: keyof typeof HEAP_MB,
+export const buildNodeCommand = (
+  component: keyof typeof HEAP_MB,
   main: string,
   flags: readonly string[] = [],
 ): ChildCommand & { env: Record<string, string> } => ({
@@ -23,7 +23,7 @@ export const nodeProgram = (
     '--import',
     pathToFileURL(join(dirname(dirname(main)), 'runtime', 'source-maps.js')).href,
     '--max-semi-space-size=8',
-    `--max-old-space-size=${HEAP_MB[room]}`,
+    `--max-old-space-size=${HEAP_MB[component]}`,
     ...flags,
     main,
   ],

@@ -5,7 +5,7 @@ import { readState, type PortName } from './state.js';
 const CODEC_PORT = 8234;
 
 /** The endpoints of a data directory that actions must not reach, as `HOST:PORT`. */
-export interface OffLimits {
+export interface BlockedEndpoints {
   /** Whether the cluster is the embedded one, where actions may reach loopback except for these endpoints. */
   isEmbeddedCluster: boolean;
   temporal: string;
@@ -15,7 +15,7 @@ export interface OffLimits {
 }
 
 /** Returns the endpoints that the worker of a running data directory blocks, or undefined if it was never started. */
-export async function offLimits(dataDir: string): Promise<OffLimits | undefined> {
+export async function readBlockedEndpoints(dataDir: string): Promise<BlockedEndpoints | undefined> {
   const state = await readState(dataPaths(dataDir).state);
   if (state === undefined) return undefined;
   const { ports, mode } = state;
@@ -24,23 +24,23 @@ export async function offLimits(dataDir: string): Promise<OffLimits | undefined>
     isEmbeddedCluster: mode.cluster === 'embedded',
     temporal,
     workerPorts: [ports.workerHealth, ports.workerMetrics].filter((port) => port !== undefined),
-    ...ownEndpoints({ ports, temporal }),
+    ...listBlockedEndpoints({ ports, temporal }),
   };
 }
 
 /** Lists the local endpoints that actions must not reach. The worker has a separate rule for the API server. */
-export function ownEndpoints(options: {
+export function listBlockedEndpoints(options: {
   ports: Partial<Record<PortName, number>>;
   temporal: string;
-}): Pick<OffLimits, 'never' | 'temporalUi'> {
+}): Pick<BlockedEndpoints, 'never' | 'temporalUi'> {
   const { ports, temporal } = options;
   const isEmbeddedTemporal = temporal === `127.0.0.1:${ports.temporal}`;
-  const mine = (Object.keys(ports) as PortName[]).filter(
+  const ownPorts = (Object.keys(ports) as PortName[]).filter(
     (port) => port !== 'apiserver' && (isEmbeddedTemporal || !port.startsWith('temporal')),
   );
   const codecs = [CODEC_PORT, Number(process.env.DROVER_CODEC_PORT)].filter((port) => port > 0);
   return {
-    never: [...mine.map((port) => ports[port]), ...codecs].map((port) => `127.0.0.1:${port}`),
+    never: [...ownPorts.map((port) => ports[port]), ...codecs].map((port) => `127.0.0.1:${port}`),
     temporalUi: isEmbeddedTemporal ? `127.0.0.1:${ports.temporalUi}` : undefined,
   };
 }

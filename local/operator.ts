@@ -7,12 +7,12 @@ import type { KubeClient } from '../kube/client.js';
 import { loadKubeConfig } from '../kube/config.js';
 import { createKubeClient } from '../kube/kubeconfig-client.js';
 import { packageRoot } from '../runtime/package-root.js';
-import { answersOk } from './answers-ok.js';
-import { applyDefinitions, applyMissingDefinitions, readObjects } from './apply.js';
+import { respondsOk } from './answers-ok.js';
+import { applyCrds, applyMissingCrds, readObjects } from './apply.js';
 import type { ChildContext } from './children.js';
 import type { ChildCommand, LocalOperator } from './options.js';
-import { allOf } from './progress.js';
-import type { Runner } from './runner.js';
+import { awaitAllOrThrow } from './progress.js';
+import type { ProcessRunner } from './runner.js';
 import { writeJson } from './state.js';
 import { systemNamespace } from './system-namespace.js';
 
@@ -35,13 +35,13 @@ export async function oceanbaseOperator(env: Record<string, string> = {}): Promi
 /** Installs an operator and starts those of its processes that are not running. */
 export async function startOperator(
   { name, program, manifests, simulator }: LocalOperator,
-  runner: Runner,
+  runner: ProcessRunner,
   { paths, ports, temporal, namespace }: Pick<ChildContext, 'paths' | 'ports' | 'temporal' | 'namespace'>,
 ): Promise<void> {
   const admin = createKubeClient(loadKubeConfig({ file: paths.kubeconfig }));
   const crds = manifests.filter(({ kind }) => kind === 'CustomResourceDefinition');
-  await applyMissingDefinitions(admin, crds);
-  await applyDefinitions(
+  await applyMissingCrds(admin, crds);
+  await applyCrds(
     admin,
     manifests.filter((object) => !crds.includes(object)),
   );
@@ -55,16 +55,22 @@ export async function startOperator(
       name: process,
       env: { ...env, ...child.env },
       log: join(paths.logs, `${process}.log`),
-      ready: () => answersOk(`http://127.0.0.1:${ports[process]}/readyz`),
+      ready: () => respondsOk(`http://127.0.0.1:${ports[process]}/readyz`),
       readyTimeoutMs: 120_000,
     });
-  const startHalf = async (half: string, process: 'operatorBridge' | 'operatorWorker'): Promise<void> => {
+  const startComponent = async (
+    component: string,
+    process: 'operatorBridge' | 'operatorWorker',
+  ): Promise<void> => {
     const kubeconfig = join(paths.root, `${process}.kubeconfig`);
-    await writeJson(kubeconfig, await kubeconfigOf(admin, paths.kubeconfig, `${name}-operator-${half}`));
+    await writeJson(
+      kubeconfig,
+      await buildServiceAccountKubeconfig(admin, paths.kubeconfig, `${name}-operator-${component}`),
+    );
     await start(process, program, {
       TEMPORAL_ADDRESS: temporal,
       TEMPORAL_NAMESPACE: namespace,
-      DROVER_ONLY: half,
+      DROVER_ONLY: component,
       DROVER_KUBECONFIG: kubeconfig,
       DROVER_NAMESPACE: systemNamespace,
       DROVER_HEALTH_PORT: String(ports[process]),
@@ -82,9 +88,9 @@ export async function startOperator(
     '--journal',
     paths.oceanbaseJournal,
   ];
-  await allOf([
-    startHalf('bridge', 'operatorBridge'),
-    startHalf('worker', 'operatorWorker'),
+  await awaitAllOrThrow([
+    startComponent('bridge', 'operatorBridge'),
+    startComponent('worker', 'operatorWorker'),
     ...(simulator === undefined
       ? []
       : [start('oceanbase', { ...simulator, args: [...simulator.args, ...flags] }, {})]),
@@ -92,7 +98,11 @@ export async function startOperator(
 }
 
 /** Returns the administrator's kubeconfig with a service account token in place of the certificate. */
-async function kubeconfigOf(admin: KubeClient, adminFile: string, account: string): Promise<object> {
+async function buildServiceAccountKubeconfig(
+  admin: KubeClient,
+  adminFile: string,
+  account: string,
+): Promise<object> {
   const { status } = await admin.raw<{ status: { token: string } }>({
     method: 'POST',
     path: `/api/v1/namespaces/${systemNamespace}/serviceaccounts/${account}/token`,

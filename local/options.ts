@@ -1,7 +1,7 @@
 import type { Endpoints } from './endpoints.js';
 import type { TypedObject } from '../kube/object.js';
-import type { SiteAddress } from './placement/records.js';
-import type { PlacementOptions } from './placement/stand.js';
+import type { SimClusterAddress } from './placement/records.js';
+import type { PlacementSimOptions } from './placement/stand.js';
 import type { Progress } from './progress.js';
 import type { HubsOptions } from './state.js';
 
@@ -55,7 +55,7 @@ export interface UpOptions {
   /** `drover-server`. If absent, it is not started and Terraform runs are disabled. */
   server?: ChildCommand;
   /** Adds two managed clusters with simulated agents. If absent, only existing ones are restarted. */
-  placement?: PlacementOptions;
+  placement?: PlacementSimOptions;
   /** Adds hubs with agents and simulated clusters. If absent, only existing ones are restarted. */
   hubs?: HubsOptions;
   progress: Progress;
@@ -80,7 +80,7 @@ export interface UpResult {
   /** Path of a kubectl, when one was found or built. */
   kubectl: string | null;
   /** The managed clusters, if any. */
-  sites: SiteAddress[];
+  sites: SimClusterAddress[];
   /** The kubeconfig files of the hubs, by name. */
   hubs?: Record<string, string>;
   /** The processes that this call started. Empty if everything was already running. */

@@ -3,7 +3,7 @@ import { KubeError } from '../kube/error.js';
 import { openCluster } from './open-cluster.js';
 
 /** Only the response status matters. */
-const MAX_ANSWER_BYTES = 1000;
+const MAX_RESPONSE_BYTES = 1000;
 
 /**
  * Checks whether the API server in a kubeconfig is ready.
@@ -14,10 +14,10 @@ const MAX_ANSWER_BYTES = 1000;
 export async function pingKubernetes(kubeconfigFile: string, own: boolean): Promise<string | undefined> {
   try {
     const kube = await openCluster(kubeconfigFile, own);
-    await kube.text({ method: 'GET', path: '/readyz', timeoutMs: 5000 }, MAX_ANSWER_BYTES);
+    await kube.text({ method: 'GET', path: '/readyz', timeoutMs: 5000 }, MAX_RESPONSE_BYTES);
     return undefined;
   } catch (error) {
-    const isAnswer = error instanceof KubeError && error.code !== 0 && error.reason !== 'ServerStarting';
-    return isAnswer ? `returned ${error.code}` : errorMessage(error);
+    const isResponse = error instanceof KubeError && error.code !== 0 && error.reason !== 'ServerStarting';
+    return isResponse ? `returned ${error.code}` : errorMessage(error);
   }
 }

@@ -58,7 +58,7 @@ describe('choosePorts', () => {
     expect(await choosePorts({ ...request, isFree })).toEqual({ a: 23456 });
     const taken = await choosePorts({
       ...request,
-      patienceMs: 0,
+      releaseTimeoutMs: 0,
       isFree: (port) => Promise.resolve(port !== 23456),
     });
     expect(taken.a).not.toBe(23456);

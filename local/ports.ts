@@ -17,18 +17,18 @@ export function isPortFree(port: number): Promise<boolean> {
   });
 }
 
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 /** Waits briefly for a port to become free, because a killed process holds its port for a moment. */
 async function becomesFree(
   port: number,
-  { isFree = isPortFree, patienceMs = 2000 }: Pick<PortRequest<string>, 'isFree' | 'patienceMs'>,
+  { isFree = isPortFree, releaseTimeoutMs = 2000 }: Pick<PortRequest<string>, 'isFree' | 'releaseTimeoutMs'>,
 ): Promise<boolean> {
-  const deadline = Date.now() + patienceMs;
+  const deadline = Date.now() + releaseTimeoutMs;
   for (;;) {
     if (await isFree(port)) return true;
     if (Date.now() >= deadline) return false;
-    await sleep(LOOK_MS);
+    await sleep(POLL_MS);
   }
 }
 
@@ -42,7 +42,7 @@ export interface PortRequest<Name extends string> {
   /** Ports that were chosen elsewhere but may not be bound yet. They are never chosen as new ports. */
   reserved?: readonly number[];
   /** How long to wait for a remembered port to be released, in milliseconds (default 2,000). */
-  patienceMs?: number;
+  releaseTimeoutMs?: number;
   /** Replaceable for tests. */
   isFree?: (port: number) => Promise<boolean>;
   /** Replaceable for tests; a number in [0, 1). */

@@ -1,9 +1,9 @@
 import { KubeError } from '../kube/error.js';
 import type { TypedObject } from '../kube/object.js';
-import { applyDefinitions, readObjects, wouldChange } from './apply.js';
+import { applyCrds, readObjects, wouldApplyChange } from './apply.js';
 import type { UpOptions } from './options.js';
 import type { DataPaths } from './paths.js';
-import { writeWhole } from './state.js';
+import { writePrivateFileAtomically } from './state.js';
 import type { UserCluster } from './user-cluster.js';
 
 /**
@@ -16,21 +16,21 @@ export async function prepareUserCluster(
   cluster: UserCluster,
   paths: DataPaths,
 ): Promise<void> {
-  await letIn(cluster);
-  const definitions = await changedDefinitions(options, cluster);
-  if (definitions.length > 0) {
-    const names = definitions.map(({ metadata }) => metadata.name).join(', ');
+  await verifyAccess(cluster);
+  const crds = await findChangedCrds(options, cluster);
+  if (crds.length > 0) {
+    const names = crds.map(({ metadata }) => metadata.name).join(', ');
     const what = `applying the CRDs ${names} to context ${cluster.context} (${cluster.server})`;
     if (options.confirm !== undefined && !(await options.confirm(what))) {
       throw new Error(`not confirmed: ${what}; nothing was changed`);
     }
     options.progress({ kind: 'notice', subject: 'cluster', message: what });
-    await applyDefinitions(cluster.kube, definitions);
+    await applyCrds(cluster.kube, crds);
   }
-  await writeWhole(paths.kubeconfig, cluster.kubeconfig);
+  await writePrivateFileAtomically(paths.kubeconfig, cluster.kubeconfig);
 }
 
-async function letIn({ kube, context, server }: UserCluster): Promise<void> {
+async function verifyAccess({ kube, context, server }: UserCluster): Promise<void> {
   try {
     await kube.raw({ method: 'GET', path: '/version' });
   } catch (error) {
@@ -44,19 +44,19 @@ async function letIn({ kube, context, server }: UserCluster): Promise<void> {
 }
 
 /** Returns the CRDs that an apply would create or change. */
-async function changedDefinitions(
+async function findChangedCrds(
   { crdDir, progress }: UpOptions,
   { kube }: UserCluster,
 ): Promise<TypedObject[]> {
   const changed: TypedObject[] = [];
-  for (const definition of crdDir === undefined ? [] : await readObjects(crdDir)) {
-    const change = await wouldChange(kube, definition);
-    if (change === 'yes') changed.push(definition);
+  for (const crd of crdDir === undefined ? [] : await readObjects(crdDir)) {
+    const change = await wouldApplyChange(kube, crd);
+    if (change === 'yes') changed.push(crd);
     if (change === 'forbidden') {
       progress({
         kind: 'notice',
         subject: 'cluster',
-        message: `${definition.metadata.name} is installed, but these credentials may not change it; using it as is`,
+        message: `${crd.metadata.name} is installed, but these credentials may not change it; using it as is`,
       });
     }
   }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { startDetached, stopProcess, waitReady, type ProcessSpec } from './processes.js';
-import { isAlive } from './state.js';
+import { isRecordedProcessAlive } from './state.js';
 
 const folders: string[] = [];
 afterEach(async () => {
@@ -28,24 +28,24 @@ describe('started processes', () => {
   it('run with the given environment, write to their log, and stop', async () => {
     const script = 'console.log(process.env.FOO, process.env.GONE); setInterval(() => {}, 1000)';
     process.env['GONE'] = 'still here';
-    const made = await spec(script, { env: { FOO: 'bar', GONE: undefined } });
-    const record = await startDetached(made);
+    const processSpec = await spec(script, { env: { FOO: 'bar', GONE: undefined } });
+    const record = await startDetached(processSpec);
     delete process.env['GONE'];
-    expect(await isAlive(record)).toBe(true);
+    expect(await isRecordedProcessAlive(record)).toBe(true);
     expect(await stopProcess(record, 5000)).toBe('stopped');
-    expect(await isAlive(record)).toBe(false);
+    expect(await isRecordedProcessAlive(record)).toBe(false);
     expect(await stopProcess(record, 5000)).toBe('was-not-running');
   });
 
   it('are killed when they ignore SIGTERM', async () => {
     let up = false;
-    const made = await spec(
+    const processSpec = await spec(
       "process.on('SIGTERM', () => {}); console.log('on'); setInterval(() => {}, 1000)",
     );
-    const record = await startDetached(made);
+    const record = await startDetached(processSpec);
     const { readFile } = await import('node:fs/promises');
     await waitReady(
-      { ...made, ready: async () => (up = (await readFile(made.log, 'utf8')).includes('on')) },
+      { ...processSpec, ready: async () => (up = (await readFile(processSpec.log, 'utf8')).includes('on')) },
       record,
     );
     expect(up).toBe(true);
@@ -55,23 +55,23 @@ describe('started processes', () => {
   it('are not signaled when the PID belongs to a different process', async () => {
     const record = await startDetached(await spec('setInterval(() => {}, 1000)'));
     const impostor = { ...record, identity: 'another/1' };
-    expect(await isAlive(impostor)).toBe(false);
+    expect(await isRecordedProcessAlive(impostor)).toBe(false);
     expect(await stopProcess(impostor, 100)).toBe('was-not-running');
-    expect(await isAlive(record)).toBe(true);
+    expect(await isRecordedProcessAlive(record)).toBe(true);
     await stopProcess(record, 5000);
   });
 
   it('have their last log lines reported when they exit before they are ready', async () => {
-    const made = await spec("console.log('no licence'); process.exit(3)", {
+    const processSpec = await spec("console.log('no licence'); process.exit(3)", {
       ready: () => Promise.resolve(false),
     });
-    const failure = startDetached(made).then((record) => waitReady(made, record));
+    const failure = startDetached(processSpec).then((record) => waitReady(processSpec, record));
     await expect(failure).rejects.toThrow(/worker.*\n.*no licence/s);
   });
 
   it('report the binary that could not be started', async () => {
-    const made = await spec('', { command: '/no/such/program' });
-    await expect(startDetached(made)).rejects.toThrow(
+    const processSpec = await spec('', { command: '/no/such/program' });
+    await expect(startDetached(processSpec)).rejects.toThrow(
       /worker \(\/no\/such\/program\) did not start: .*ENOENT/,
     );
   });

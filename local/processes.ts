@@ -3,7 +3,7 @@ import { open, readFile, rename, stat } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../api/core/errors.js';
 import { processIdentity } from '../runtime/process-identity.js';
-import { isAlive, type ProcessName, type ProcessRecord } from './state.js';
+import { isRecordedProcessAlive, type ProcessName, type ProcessRecord } from './state.js';
 
 /** A process to run in the background. */
 export interface ProcessSpec {
@@ -88,7 +88,7 @@ export async function waitReady(
     } catch (error) {
       last = ` (last: ${errorMessage(error)})`;
     }
-    if (!(await isAlive(record))) {
+    if (!(await isRecordedProcessAlive(record))) {
       throw new Error(`${spec.name} exited before it was ready${await logTail(spec.log, record.logFrom)}`);
     }
     if (Date.now() > deadline) {
@@ -110,30 +110,30 @@ export type StopOutcome = 'was-not-running' | 'stopped' | 'killed';
  * @throws Error if the process survives SIGKILL for 5 s
  */
 export async function stopProcess(record: ProcessRecord | undefined, graceMs: number): Promise<StopOutcome> {
-  if (record === undefined || !(await isAlive(record))) return 'was-not-running';
-  send(record.pid, 'SIGTERM');
+  if (record === undefined || !(await isRecordedProcessAlive(record))) return 'was-not-running';
+  sendSignal(record.pid, 'SIGTERM');
   let outcome: StopOutcome = 'stopped';
-  if (!(await goneWithin(record, graceMs))) {
+  if (!(await exitsWithin(record, graceMs))) {
     outcome = 'killed';
-    send(record.pid, 'SIGKILL');
-    if (!(await goneWithin(record, 5000))) {
+    sendSignal(record.pid, 'SIGKILL');
+    if (!(await exitsWithin(record, 5000))) {
       throw new Error(`process ${record.pid} (${record.command[0]}) is still running 5 s after SIGKILL`);
     }
   }
-  send(-record.pid, 'SIGKILL');
+  sendSignal(-record.pid, 'SIGKILL');
   return outcome;
 }
 
-async function goneWithin(record: ProcessRecord, ms: number): Promise<boolean> {
+async function exitsWithin(record: ProcessRecord, ms: number): Promise<boolean> {
   const deadline = Date.now() + ms;
-  while (await isAlive(record)) {
+  while (await isRecordedProcessAlive(record)) {
     if (Date.now() >= deadline) return false;
     await sleep(25);
   }
   return true;
 }
 
-function send(pid: number, name: NodeJS.Signals): void {
+function sendSignal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch (error) {

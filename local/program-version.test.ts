@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { refuseVersion } from './binaries-lookup.js';
+import { findVersionProblem } from './binaries-lookup.js';
 import { compareVersions, parseVersion } from './program-version.js';
 
 describe('parseVersion', () => {
@@ -27,14 +27,14 @@ describe('compareVersions', () => {
 
 describe('a binary on the PATH', () => {
   it('is accepted at or above the minimum version', () => {
-    expect(refuseVersion('kube-apiserver', [1, 34, 0])).toBeUndefined();
-    expect(refuseVersion('kube-apiserver', [1, 40, 1])).toBeUndefined();
-    expect(refuseVersion('temporal', [1, 0, 0])).toBeUndefined();
+    expect(findVersionProblem('kube-apiserver', [1, 34, 0])).toBeUndefined();
+    expect(findVersionProblem('kube-apiserver', [1, 40, 1])).toBeUndefined();
+    expect(findVersionProblem('temporal', [1, 0, 0])).toBeUndefined();
   });
 
   it('is rejected with a reason if it is too old, has a different major version, or reports no version', () => {
-    expect(refuseVersion('kube-apiserver', [1, 30, 9])).toBe('version 1.30.9 is older than 1.31.0');
-    expect(refuseVersion('temporal', [2, 0, 0])).toBe('version 2.0.0: only 1.x is known to work');
-    expect(refuseVersion('etcd', undefined)).toBe('it does not report its version');
+    expect(findVersionProblem('kube-apiserver', [1, 30, 9])).toBe('version 1.30.9 is older than 1.31.0');
+    expect(findVersionProblem('temporal', [2, 0, 0])).toBe('version 2.0.0: only 1.x is known to work');
+    expect(findVersionProblem('etcd', undefined)).toBe('it does not report its version');
   });
 });

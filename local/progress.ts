@@ -20,14 +20,14 @@ export type Progress = (event: ProgressEvent) => void;
  *
  * @throws the first failure, in the order given
  */
-export async function allOf(work: readonly Promise<unknown>[]): Promise<void> {
+export async function awaitAllOrThrow(work: readonly Promise<unknown>[]): Promise<void> {
   for (const result of await Promise.allSettled(work)) {
     if (result.status === 'rejected') throw result.reason;
   }
 }
 
 /** Runs `work` between a `step` and a `done` event, with a `busy` event every second. */
-export async function reported<T>(
+export async function withProgress<T>(
   progress: Progress,
   subject: string,
   message: string,

@@ -1,7 +1,7 @@
 import type { TypedObject } from '../kube/object.js';
 
 /** The users of the embedded control plane, other than the administrator. */
-export const identities = {
+export const localIdentities = {
   bridge: 'drover:bridge',
   worker: 'drover:worker',
   server: 'drover:server',
@@ -29,7 +29,7 @@ function binding(name: string, roleName: string, user: string): TypedObject {
  * Returns the service account and RBAC that represent the local user to `drover-server`. The server requires a token
  * issued for its own audience, and the administrator has only a certificate.
  */
-export function embeddedPerson(namespace: string): TypedObject[] {
+export function localUserObjects(namespace: string): TypedObject[] {
   const name = 'drover-person';
   const rules = [
     { apiGroups: ['iac.drover.dev'], resources: ['workspaces/state'], verbs: ['get', 'update'] },
@@ -47,13 +47,13 @@ export function embeddedPerson(namespace: string): TypedObject[] {
 export function embeddedRbac(): TypedObject[] {
   const every = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
   return [
-    binding('drover-embedded-bridge', 'cluster-admin', identities.bridge),
-    binding('drover-embedded-worker', 'cluster-admin', identities.worker),
+    binding('drover-embedded-bridge', 'cluster-admin', localIdentities.bridge),
+    binding('drover-embedded-worker', 'cluster-admin', localIdentities.worker),
     role('drover-embedded-server', [
       { apiGroups: ['authentication.k8s.io'], resources: ['tokenreviews'], verbs: ['create'] },
       { apiGroups: ['authorization.k8s.io'], resources: ['subjectaccessreviews'], verbs: ['create'] },
     ]),
-    binding('drover-embedded-server', 'drover-embedded-server', identities.server),
+    binding('drover-embedded-server', 'drover-embedded-server', localIdentities.server),
     role('drover-embedded-kwok', [
       {
         apiGroups: [''],
@@ -64,13 +64,13 @@ export function embeddedRbac(): TypedObject[] {
       { apiGroups: ['events.k8s.io'], resources: ['events'], verbs: ['create', 'patch', 'update'] },
       { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: every },
     ]),
-    binding('drover-embedded-kwok', 'drover-embedded-kwok', identities.kwok),
+    binding('drover-embedded-kwok', 'drover-embedded-kwok', localIdentities.kwok),
     role('drover-embedded-clusternet', [
       { apiGroups: ['apps.clusternet.io', 'clusters.clusternet.io'], resources: ['*'], verbs: every },
       { apiGroups: [''], resources: ['events'], verbs: ['create', 'patch'] },
       // The credentials of child clusters, if real ones exist.
       { apiGroups: [''], resources: ['secrets'], resourceNames: ['child-cluster-deployer'], verbs: ['get'] },
     ]),
-    binding('drover-embedded-clusternet', 'drover-embedded-clusternet', identities.clusternet),
+    binding('drover-embedded-clusternet', 'drover-embedded-clusternet', localIdentities.clusternet),
   ];
 }

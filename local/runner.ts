@@ -2,12 +2,12 @@ import { mkdir } from 'node:fs/promises';
 import { stopInOrder } from './down.js';
 import type { DataPaths } from './paths.js';
 import { startDetached, stopProcess, waitReady, type ProcessSpec } from './processes.js';
-import { reported, type Progress } from './progress.js';
-import { isAlive, writeJson, type ProcessName, type State } from './state.js';
+import { withProgress, type Progress } from './progress.js';
+import { isRecordedProcessAlive, writeJson, type ProcessName, type LocalState } from './state.js';
 
 /** Starts processes that are not running, records them, and waits until they are ready. */
-export class Runner {
-  readonly state: State;
+export class ProcessRunner {
+  readonly state: LocalState;
   readonly started: ProcessName[] = [];
   readonly #paths: DataPaths;
   readonly #progress: Progress;
@@ -15,7 +15,7 @@ export class Runner {
   #writing: Promise<void> = Promise.resolve();
 
   constructor(options: {
-    state: State;
+    state: LocalState;
     paths: DataPaths;
     progress: Progress;
     signal: AbortSignal | undefined;
@@ -35,12 +35,12 @@ export class Runner {
   async ensure(spec: ProcessSpec): Promise<void> {
     this.#signal?.throwIfAborted();
     const recorded = this.state.processes[spec.name];
-    if (recorded !== undefined && (await isAlive(recorded))) {
+    if (recorded !== undefined && (await isRecordedProcessAlive(recorded))) {
       await waitReady(spec, recorded, this.#signal);
       return;
     }
     const died = recorded !== undefined;
-    await reported(
+    await withProgress(
       this.#progress,
       spec.name,
       died ? `${spec.name} is no longer running; restarting it` : `starting ${spec.name}`,
@@ -69,8 +69,8 @@ export class Runner {
    */
   async stopStarted(): Promise<ProcessName[]> {
     const { processes } = this.state;
-    const mine = Object.fromEntries(this.started.map((name) => [name, processes[name]]));
-    await stopInOrder(mine, { progress: this.#progress });
+    const startedRecords = Object.fromEntries(this.started.map((name) => [name, processes[name]]));
+    await stopInOrder(startedRecords, { progress: this.#progress });
     for (const name of this.started) delete processes[name];
     await this.save();
     return this.started;

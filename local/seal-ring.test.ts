@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { parseSealKeys } from '../api/core/seal.js';
-import { ensureSealRing } from './seal-ring.js';
+import { ensureSealKeyring } from './seal-ring.js';
 
 let folder: string;
 beforeEach(async () => {
@@ -13,12 +13,12 @@ afterEach(() => rm(folder, { recursive: true, force: true }));
 
 it('creates a keyring with one key that only its owner can read, and preserves existing keys', async () => {
   const path = join(folder, 'data', 'ring.json');
-  await ensureSealRing(path);
-  const made = await readFile(path, 'utf8');
-  expect(parseSealKeys(JSON.parse(made) as Record<string, string>)).toHaveLength(1);
+  await ensureSealKeyring(path);
+  const created = await readFile(path, 'utf8');
+  expect(parseSealKeys(JSON.parse(created) as Record<string, string>)).toHaveLength(1);
   expect((await stat(path)).mode & 0o777).toBe(0o600);
   await chmod(path, 0o644);
-  await ensureSealRing(path);
-  expect(await readFile(path, 'utf8')).toBe(made);
+  await ensureSealKeyring(path);
+  expect(await readFile(path, 'utf8')).toBe(created);
   expect((await stat(path)).mode & 0o777).toBe(0o600);
 });

@@ -6,7 +6,7 @@ import { writeJson } from './state.js';
  * Creates the seal keyring if it does not exist, readable only by its owner. Existing keys are kept, because runs in
  * progress were sealed with them.
  */
-export async function ensureSealRing(path: string): Promise<void> {
+export async function ensureSealKeyring(path: string): Promise<void> {
   try {
     await chmod(path, 0o600);
   } catch (error) {

@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeClient } from '../kube/client.js';
 import type { KubeObject } from '../kube/object.js';
-import { applyDefinitions, applyObject, fieldManager, readObjects } from './apply.js';
-import { clusternetDefinitions, clusternetSites, simulatorSpec } from './clusternet/sites.js';
+import { applyCrds, applyObject, fieldManager, readObjects } from './apply.js';
+import { loadClusternetCrds, clusternetSites, simulatorSpec } from './clusternet/sites.js';
 import type { ControlPlane } from './control-plane.js';
 import { fakeNode, fakeNodeName, fakeNodeStatus } from './fake-node/node.js';
 import type { UpOptions } from './options.js';
 import type { DataPaths } from './paths.js';
-import { allOf } from './progress.js';
-import { embeddedPerson, embeddedRbac } from './rbac.js';
-import type { Runner } from './runner.js';
+import { awaitAllOrThrow } from './progress.js';
+import { localUserObjects, embeddedRbac } from './rbac.js';
+import type { ProcessRunner } from './runner.js';
 import { removeWebhooks, systemNamespace } from './system-namespace.js';
 
 /**
@@ -21,13 +21,13 @@ import { removeWebhooks, systemNamespace } from './system-namespace.js';
 export async function startControlPlane(
   options: UpOptions,
   plane: ControlPlane,
-  runner: Runner,
+  runner: ProcessRunner,
   paths: DataPaths,
 ): Promise<void> {
   await runner.ensure(plane.specs.etcd);
   await runner.ensure(plane.specs.apiserver);
   const { admin } = plane;
-  await allOf([
+  await awaitAllOrThrow([
     // kwok and the simulator cannot work until their RBAC exists.
     Promise.all(embeddedRbac().map((object) => applyObject(admin, object))).then(() =>
       runner.ensure(plane.specs.kwok),
@@ -41,18 +41,21 @@ export async function startControlPlane(
       runner.ensure(simulatorSpec(paths, plane.kubeconfigs.clusternet, admin)),
     ),
   ]);
-  await Promise.all([waitNode(admin, options.signal), waitDefaultServiceAccount(admin, options.signal)]);
+  await Promise.all([
+    waitForNode(admin, options.signal),
+    waitForDefaultServiceAccount(admin, options.signal),
+  ]);
 }
 
 async function applySystemNamespace(admin: KubeClient): Promise<void> {
   await applyObject(admin, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: systemNamespace } });
-  await Promise.all(embeddedPerson(systemNamespace).map((object) => applyObject(admin, object)));
+  await Promise.all(localUserObjects(systemNamespace).map((object) => applyObject(admin, object)));
 }
 
 async function applyCustomResources(options: UpOptions, admin: KubeClient): Promise<void> {
-  await applyDefinitions(admin, [
+  await applyCrds(admin, [
     ...(options.crdDir === undefined ? [] : await readObjects(options.crdDir)),
-    ...(await clusternetDefinitions()),
+    ...(await loadClusternetCrds()),
   ]);
   for (const object of [...clusternetSites(), ...(options.extraObjects ?? [])]) {
     await applyObject(admin, object);
@@ -73,7 +76,7 @@ interface Node extends KubeObject {
 }
 
 /** Pods can be scheduled once the node is Ready and the controllers have removed its taints. */
-async function waitNode(admin: KubeClient, signal: AbortSignal | undefined): Promise<void> {
+async function waitForNode(admin: KubeClient, signal: AbortSignal | undefined): Promise<void> {
   await until(`node ${fakeNodeName} to be ready for pods`, signal, async () => {
     const node = await admin.get<Node>(nodeKey);
     const isReady = node?.status?.conditions?.some((c) => c.type === 'Ready' && c.status === 'True');
@@ -81,7 +84,10 @@ async function waitNode(admin: KubeClient, signal: AbortSignal | undefined): Pro
   });
 }
 
-async function waitDefaultServiceAccount(admin: KubeClient, signal: AbortSignal | undefined): Promise<void> {
+async function waitForDefaultServiceAccount(
+  admin: KubeClient,
+  signal: AbortSignal | undefined,
+): Promise<void> {
   const key = { apiVersion: 'v1', kind: 'ServiceAccount', namespace: 'default', name: 'default' };
   await until('the default service account', signal, async () => (await admin.get(key)) !== undefined);
 }

@@ -2,7 +2,7 @@ import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { errorMessage } from '../api/core/errors.js';
 import { processIdentity } from '../runtime/process-identity.js';
-import { DATA_DIR_ADVICE, wordsFor } from './data-dir.js';
+import { DATA_DIR_ADVICE, describeSystemError } from './data-dir.js';
 
 /** Every process that the local environment may run, in start order. */
 export const processNames = [
@@ -79,7 +79,7 @@ export interface ProcessRecord {
 }
 
 /** The mode that a data directory was started in. It cannot change while any of its processes run. */
-export interface Mode {
+export interface LocalMode {
   ephemeral: boolean;
   /** `embedded`, or `user: <server url>` for the user's own cluster. */
   cluster: string;
@@ -97,12 +97,12 @@ export interface HubsOptions {
 }
 
 /** The content of `state.json`: what `down`, `status` and the next `up` need to know. */
-export interface State {
+export interface LocalState {
   /** The value of the bridge's `--systems`. */
   systems?: string[];
   hubs?: HubsOptions;
   version: 1;
-  mode: Mode;
+  mode: LocalMode;
   ports: Partial<Record<PortName, number>>;
   processes: Partial<Record<ProcessName, ProcessRecord>>;
 }
@@ -111,7 +111,7 @@ export interface State {
  * Reads `state.json`. Returns undefined if it does not exist.
  * @throws Error if it cannot be parsed
  */
-export async function readState(path: string): Promise<State | undefined> {
+export async function readState(path: string): Promise<LocalState | undefined> {
   let text: string;
   try {
     text = await readFile(path, 'utf8');
@@ -119,38 +119,40 @@ export async function readState(path: string): Promise<State | undefined> {
     const { code } = error as NodeJS.ErrnoException;
     // ENOTDIR means that a parent is a file, so the state does not exist either.
     if (code === 'ENOENT' || code === 'ENOTDIR') return undefined;
-    throw new Error(`${path} cannot be read: ${wordsFor(error)}; ${DATA_DIR_ADVICE}`, { cause: error });
+    throw new Error(`${path} cannot be read: ${describeSystemError(error)}; ${DATA_DIR_ADVICE}`, {
+      cause: error,
+    });
   }
-  const fault = (why: string): Error =>
+  const invalidState = (why: string): Error =>
     new Error(
       `${path}: ${why}; if no process of this data dir is running, delete the file and run "drover up" again`,
     );
-  let value: State;
+  let value: LocalState;
   try {
-    value = JSON.parse(text) as State;
+    value = JSON.parse(text) as LocalState;
   } catch (error) {
-    throw fault(`not JSON (${errorMessage(error)})`);
+    throw invalidState(`not JSON (${errorMessage(error)})`);
   }
   if (value === null || typeof value !== 'object' || value.version !== 1) {
-    throw fault('written by another version of drover');
+    throw invalidState('written by another version of drover');
   }
   return value;
 }
 
 /** Writes a JSON file atomically. */
 export async function writeJson(path: string, value: unknown): Promise<void> {
-  await writeWhole(path, `${JSON.stringify(value, null, 2)}\n`);
+  await writePrivateFileAtomically(path, `${JSON.stringify(value, null, 2)}\n`);
 }
 
 /** Writes a file atomically, readable only by its owner. */
-export async function writeWhole(path: string, content: string): Promise<void> {
+export async function writePrivateFileAtomically(path: string, content: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
-  const draft = `${path}.${process.pid}.tmp`;
-  await writeFile(draft, content, { mode: 0o600 });
-  await rename(draft, path);
+  const tempFile = `${path}.${process.pid}.tmp`;
+  await writeFile(tempFile, content, { mode: 0o600 });
+  await rename(tempFile, path);
 }
 
 /** True if the recorded process is still running, and its PID has not been reused by another process. */
-export async function isAlive(record: ProcessRecord | undefined): Promise<boolean> {
+export async function isRecordedProcessAlive(record: ProcessRecord | undefined): Promise<boolean> {
   return record !== undefined && (await processIdentity(record.pid)) === record.identity;
 }

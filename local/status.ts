@@ -5,7 +5,14 @@ import { fetch } from 'undici';
 import { readEndpoints, type Endpoints } from './endpoints.js';
 import { inspectInstalled, type InstalledStatus } from './installed.js';
 import { dataPaths } from './paths.js';
-import { isAlive, processNames, readState, type Mode, type ProcessName, type State } from './state.js';
+import {
+  isRecordedProcessAlive,
+  processNames,
+  readState,
+  type LocalMode,
+  type ProcessName,
+  type LocalState,
+} from './state.js';
 import { checkTemporal } from './temporal-server.js';
 import { pingKubernetes } from './ping.js';
 import { isPortFree } from './ports.js';
@@ -32,7 +39,7 @@ export interface StatusResult {
   dataDir: string;
   /** `down`: nothing is running. `up`: everything is running and healthy. `degraded`: anything else. */
   summary: 'up' | 'degraded' | 'down';
-  mode: Mode | undefined;
+  mode: LocalMode | undefined;
   endpoints: Endpoints | undefined;
   kubeconfig: string;
   processes: ProcessStatus[];
@@ -51,32 +58,32 @@ export async function status(options: { dataDir: string; crdDir?: string }): Pro
   const paths = dataPaths(options.dataDir);
   const state = await readState(paths.state);
   const endpoints = await readEndpoints(paths.endpoints);
-  const processes = await processesOf(state);
+  const processes = await listProcesses(state);
   const clusters = join(paths.root, 'clusters');
   for (const cluster of existsSync(clusters) ? await readdir(clusters) : [])
     processes.push(
-      ...(await processesOf(await readState(dataPaths(join(clusters, cluster)).state), cluster)),
+      ...(await listProcesses(await readState(dataPaths(join(clusters, cluster)).state), cluster)),
     );
   const running = processes.some((p) => p.state === 'running');
   const services =
     endpoints === undefined ? [] : await Promise.all(serviceChecks(endpoints, state, paths.kubeconfig));
-  const answersKubernetes = services.some((s) => s.name === 'kubernetes' && s.problem === undefined);
+  const isKubernetesUp = services.some((s) => s.name === 'kubernetes' && s.problem === undefined);
   const installed =
-    answersKubernetes && options.crdDir !== undefined
+    isKubernetesUp && options.crdDir !== undefined
       ? await inspectInstalled({
           kubeconfigFile: paths.kubeconfig,
           own: state?.mode.cluster === 'embedded',
           crdDir: options.crdDir,
-          webhooks: await listens(state?.ports.bridgeWebhook),
+          webhooks: await isListening(state?.ports.bridgeWebhook),
         })
       : [];
-  const sound =
+  const isHealthy =
     endpoints !== undefined &&
     processes.every((p) => p.state === 'running') &&
     [...services, ...installed].every(({ problem }) => problem === undefined);
   return {
     dataDir: paths.root,
-    summary: sound ? 'up' : running || endpoints !== undefined ? 'degraded' : 'down',
+    summary: isHealthy ? 'up' : running || endpoints !== undefined ? 'degraded' : 'down',
     mode: state?.mode,
     endpoints,
     kubeconfig: paths.kubeconfig,
@@ -86,25 +93,31 @@ export async function status(options: { dataDir: string; crdDir?: string }): Pro
   };
 }
 
-async function processesOf(state: State | undefined, cluster?: string): Promise<ProcessStatus[]> {
+async function listProcesses(state: LocalState | undefined, cluster?: string): Promise<ProcessStatus[]> {
   const processes: ProcessStatus[] = [];
-  for (const own of processNames) {
-    const record = state?.processes[own];
+  for (const processName of processNames) {
+    const record = state?.processes[processName];
     if (record === undefined) continue;
     const { pid, startedAt, log } = record;
-    const name = cluster === undefined ? own : (`${cluster}: ${own}` as const);
-    processes.push({ name, state: (await isAlive(record)) ? 'running' : 'died', pid, startedAt, log });
+    const name = cluster === undefined ? processName : (`${cluster}: ${processName}` as const);
+    processes.push({
+      name,
+      state: (await isRecordedProcessAlive(record)) ? 'running' : 'died',
+      pid,
+      startedAt,
+      log,
+    });
   }
   return processes;
 }
 
 /** A bridge with webhooks disabled does not listen on the webhook port. */
-const listens = async (port: number | undefined): Promise<boolean> =>
+const isListening = async (port: number | undefined): Promise<boolean> =>
   port !== undefined && !(await isPortFree(port));
 
 function serviceChecks(
   endpoints: Endpoints,
-  state: State | undefined,
+  state: LocalState | undefined,
   kubeconfigFile: string,
 ): Promise<ServiceStatus>[] {
   const check = async (
@@ -118,24 +131,24 @@ function serviceChecks(
   return [
     check('kubernetes', kubernetes, pingKubernetes(kubeconfigFile, state?.mode.cluster === 'embedded')),
     check('temporal', temporal, checkTemporal(temporal, temporalNamespace)),
-    ...(temporalUi === null ? [] : [check('temporalUi', temporalUi, answers(temporalUi))]),
+    ...(temporalUi === null ? [] : [check('temporalUi', temporalUi, probeUrl(temporalUi))]),
     ...(['bridge', 'worker', 'server'] as const)
       .filter((name) => (metrics[name] ?? null) !== null)
-      .map((name) => check(name, health(name), answers(health(name)))),
+      .map((name) => check(name, health(name), probeUrl(health(name)))),
   ];
 }
 
-async function answers(url: string): Promise<string | undefined> {
+async function probeUrl(url: string): Promise<string | undefined> {
   try {
     const response = await fetch(url, { signal: AbortSignal.timeout(3000) });
     const body = await response.text();
     return response.status === 200 ? undefined : `returned ${response.status}: ${body.slice(0, 200)}`;
   } catch (error) {
-    return reason(error);
+    return causeMessage(error);
   }
 }
 
-function reason(error: unknown): string {
+function causeMessage(error: unknown): string {
   const { cause, message } = error as Error & { cause?: { message?: string } };
   return cause?.message ?? message;
 }

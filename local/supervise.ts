@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../api/core/errors.js';
 import { backoffMs } from '../api/core/backoff.js';
-import { hubRecords } from './hubs/records.js';
+import { listHubProcesses } from './hubs/records.js';
 import type { UpOptions } from './options.js';
 import { dataPaths } from './paths.js';
-import { standRecords } from './placement/records.js';
-import { isAlive, readState } from './state.js';
+import { listSimClusterProcesses } from './placement/records.js';
+import { isRecordedProcessAlive, readState } from './state.js';
 import { up } from './up.js';
 
 export interface SuperviseOptions extends UpOptions {
@@ -32,8 +32,8 @@ export async function supervise(options: SuperviseOptions): Promise<'aborted' | 
     const state = await readState(paths.state);
     const records = Object.values(state?.processes ?? {});
     if (records.length === 0) return 'taken-down';
-    const all = [...records, ...(await standRecords(paths)), ...(await hubRecords(paths))];
-    const alive = await Promise.all(all.map((record) => isAlive(record)));
+    const all = [...records, ...(await listSimClusterProcesses(paths)), ...(await listHubProcesses(paths))];
+    const alive = await Promise.all(all.map((record) => isRecordedProcessAlive(record)));
     if (alive.every(Boolean)) {
       failures = 0;
       continue;

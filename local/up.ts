@@ -1,39 +1,39 @@
 import { resolve } from 'node:path';
 import { findPrograms } from './binaries.js';
-import { lookup, type ProgramName } from './binaries-lookup.js';
+import { lookupPrograms, type ProgramName } from './binaries-lookup.js';
 import { childSpec, type ChildContext } from './children.js';
-import { layOutControlPlane, type ControlPlane } from './control-plane.js';
-import { makeDataDir } from './data-dir.js';
+import { prepareControlPlane, type ControlPlane } from './control-plane.js';
+import { createDataDir } from './data-dir.js';
 import { readDataVersions, recordDataVersions } from './data-versions.js';
 import { ensureServerFiles, serverSpec } from './drover-server.js';
 import { stopInOrder } from './down.js';
-import { endpointsOf } from './endpoints.js';
-import { withBuiltEngine } from './engines.js';
+import { buildEndpoints } from './endpoints.js';
+import { withCachedEngines } from './engines.js';
 import { withLock } from '../runtime/file-lock.js';
 import { hubPaths } from './hubs/records.js';
-import { chooseHubs, startHubs } from './hubs/stand.js';
+import { chooseHubs, startLocalHubs } from './hubs/stand.js';
 import { UpInterrupted, type ChildCommand, type UpOptions, type UpResult } from './options.js';
 import { startOperator } from './operator.js';
 import { stopProcess } from './processes.js';
 import { dataPaths, type DataPaths } from './paths.js';
-import { hasStand, siteAddresses, stopStand } from './placement/records.js';
-import { startStand } from './placement/stand.js';
+import { hasSimClusters, listSimClusterAddresses, stopSimClusters } from './placement/records.js';
+import { startSimClusters } from './placement/stand.js';
 import { choosePorts } from './ports.js';
 import { prepareUserCluster } from './prepare-user-cluster.js';
-import { allOf, type Progress } from './progress.js';
-import { Runner } from './runner.js';
-import { ensureSealRing } from './seal-ring.js';
+import { awaitAllOrThrow, type Progress } from './progress.js';
+import { ProcessRunner } from './runner.js';
+import { ensureSealKeyring } from './seal-ring.js';
 import { startControlPlane } from './start-control-plane.js';
 import {
-  isAlive,
+  isRecordedProcessAlive,
   portNames,
   processNames,
   readState,
   writeJson,
-  type Mode,
+  type LocalMode,
   type PortName,
   type ProcessName,
-  type State,
+  type LocalState,
 } from './state.js';
 import { checkTemporal, prepareNamespace, temporalSpec } from './temporal-server.js';
 import { openUserCluster, type UserCluster } from './user-cluster.js';
@@ -98,7 +98,7 @@ export async function up(options: UpOptions): Promise<UpResult> {
   }
   if (options.operator !== undefined && (options.kubeconfig !== undefined || options.useCurrentCluster))
     throw new Error('an operator with a simulated database requires the embedded control plane');
-  await makeDataDir(paths.root);
+  await createDataDir(paths.root);
   const onWait = (pid: number): void =>
     options.progress({
       kind: 'notice',
@@ -106,12 +106,15 @@ export async function up(options: UpOptions): Promise<UpResult> {
       message: `process ${pid} is working on this data dir; waiting for it`,
     });
   return withLock(paths.lock, { timeoutMs: lockTimeoutMs, onWait }, async () => {
-    const result = await bringUp(options, paths);
+    const result = await startEnvironment(options, paths);
     return { ...result, elapsedSeconds: Math.round((Date.now() - started) / 100) / 10 };
   });
 }
 
-async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpResult, 'elapsedSeconds'>> {
+async function startEnvironment(
+  options: UpOptions,
+  paths: DataPaths,
+): Promise<Omit<UpResult, 'elapsedSeconds'>> {
   const { progress, temporalNamespace: namespace = 'default' } = options;
   const env = options.env ?? process.env;
   const userCluster = await openChosenCluster(options, env);
@@ -124,29 +127,29 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
     options.signal,
   );
   if (!mode.ephemeral) await recordDataVersions(paths, programs);
-  const placement = options.placement ?? ((await hasStand(paths)) ? {} : undefined);
+  const placement = options.placement ?? ((await hasSimClusters(paths)) ? {} : undefined);
   if (placement !== undefined && mode.cluster !== 'embedded')
     throw new Error('managed clusters require the embedded control plane');
-  const stand =
+  const placementPrograms =
     placement === undefined
       ? undefined
       : await unlessAborted(findPrograms({ names: ['rclone'], progress, env }), options.signal);
-  const tools = await lookup(['kubectl', 'temporal'], env);
-  const before = state.ports;
+  const tools = await lookupPrograms(['kubectl', 'temporal'], env);
+  const previousPorts = state.ports;
   state.ports = await choosePortsFor(state);
   const ports = state.ports as Record<PortName, number>;
-  await stopMisled(state, before);
+  await stopClientsOfMovedPorts(state, previousPorts);
   state.hubs = chooseHubs(state, options.hubs);
   await chooseSystems(state, { placement, migration: state.hubs });
-  const runner = new Runner({ state, paths, progress, signal: options.signal });
+  const runner = new ProcessRunner({ state, paths, progress, signal: options.signal });
   await runner.save();
-  await ensureSealRing(paths.sealRing);
+  await ensureSealKeyring(paths.sealRing);
   if (options.server !== undefined) await ensureServerFiles(paths);
 
   const cluster: ControlPlane | UserCluster =
-    userCluster ?? (await layOutControlPlane({ paths, ports, programs, ephemeral: mode.ephemeral }));
+    userCluster ?? (await prepareControlPlane({ paths, ports, programs, ephemeral: mode.ephemeral }));
   const temporal = options.temporal ?? `127.0.0.1:${ports.temporal}`;
-  const beside: string[] = [];
+  const startedOnSites: string[] = [];
   try {
     // Verify the user's Temporal server before changing anything in a cluster.
     if (options.temporal !== undefined) await useTemporal(temporal, namespace, progress);
@@ -154,21 +157,21 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
     if (!('specs' in cluster)) await prepareUserCluster(options, cluster, paths);
     const planeReady =
       'specs' in cluster ? startControlPlane(options, cluster, runner, paths) : Promise.resolve();
-    await allOf([
+    await awaitAllOrThrow([
       planeReady,
-      ...('specs' in cluster && stand !== undefined && placement !== undefined
+      ...('specs' in cluster && placementPrograms !== undefined && placement !== undefined
         ? [
-            startStand({
+            startSimClusters({
               admin: cluster.admin,
               runner,
               paths,
               progress,
               signal: options.signal,
               placement,
-              programs: { ...programs, ...stand },
+              programs: { ...programs, ...placementPrograms },
               ocmHubPort: ports.ocmHub,
               hubReady: planeReady,
-            }).then((names) => void beside.push(...names)),
+            }).then((names) => void startedOnSites.push(...names)),
           ]
         : []),
       ...(options.temporal === undefined
@@ -185,7 +188,7 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
         programs,
         runner,
       };
-      await startHubs(
+      await startLocalHubs(
         { ...global, progress, temporal: { TEMPORAL_ADDRESS: temporal, TEMPORAL_NAMESPACE: namespace } },
         state.hubs,
       );
@@ -193,14 +196,14 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
     await startChildren(options, runner, { cluster, temporal, namespace, paths, ports });
   } catch (error) {
     if (options.signal?.aborted !== true) throw error;
-    if (stand !== undefined || runner.started.includes('etcd'))
-      await stopStand(paths, (processes) => stopInOrder(processes, { progress }));
+    if (placementPrograms !== undefined || runner.started.includes('etcd'))
+      await stopSimClusters(paths, (processes) => stopInOrder(processes, { progress }));
     throw new UpInterrupted(await runner.stopStarted());
   } finally {
     await runner.save();
   }
 
-  const endpoints = endpointsOf({
+  const endpoints = buildEndpoints({
     state,
     kubernetes: cluster.server,
     temporal,
@@ -212,22 +215,22 @@ async function bringUp(options: UpOptions, paths: DataPaths): Promise<Omit<UpRes
     endpoints,
     kubeconfig: paths.kubeconfig,
     kubectl: tools.found.kubectl?.path ?? null,
-    sites: await siteAddresses(paths),
+    sites: await listSimClusterAddresses(paths),
     hubs:
       state.hubs &&
       Object.fromEntries(state.hubs.names.map((name) => [name, hubPaths(paths, name).kubeconfig])),
-    started: [...runner.started, ...beside],
+    started: [...runner.started, ...startedOnSites],
   };
 }
 
-const modeOf = (options: UpOptions, userCluster: UserCluster | undefined): Mode => ({
+const modeOf = (options: UpOptions, userCluster: UserCluster | undefined): LocalMode => ({
   ephemeral: options.ephemeral ?? false,
   cluster: userCluster === undefined ? 'embedded' : `user: ${userCluster.server}`,
   temporal: options.temporal ?? 'embedded',
 });
 
 /** Returns the binaries that a mode needs. */
-const programsFor = ({ cluster, temporal }: Mode): Exclude<ProgramName, 'kubectl'>[] => [
+const programsFor = ({ cluster, temporal }: LocalMode): Exclude<ProgramName, 'kubectl'>[] => [
   ...(cluster === 'embedded' ? controlPlanePrograms : []),
   ...(temporal === 'embedded' ? (['temporal'] as const) : []),
 ];
@@ -235,32 +238,32 @@ const programsFor = ({ cluster, temporal }: Mode): Exclude<ProgramName, 'kubectl
 /** Starts the server, the operator, the bridge and the worker, if requested. */
 async function startChildren(
   options: UpOptions,
-  runner: Runner,
+  runner: ProcessRunner,
   context: Pick<ChildContext, 'temporal' | 'namespace' | 'paths' | 'ports'> & {
     cluster: ControlPlane | UserCluster;
   },
 ): Promise<void> {
-  const { cluster, ...surroundings } = context;
+  const { cluster, ...common } = context;
   const kubeconfigs = 'kubeconfigs' in cluster ? cluster.kubeconfigs : undefined;
   const embedded = kubeconfigs !== undefined;
   const { server } = options;
   const startServer = async (command: ChildCommand): Promise<void> =>
     runner.ensure(
       serverSpec(command, {
-        ...surroundings,
+        ...common,
         kubeconfig: kubeconfigs?.server ?? context.paths.kubeconfig,
         ephemeral: runner.state.mode.ephemeral,
       }),
     );
-  const { DROVER_ENGINES: engines } = await withBuiltEngine(options.env ?? process.env);
-  await allOf([
+  const { DROVER_ENGINES: engines } = await withCachedEngines(options.env ?? process.env);
+  await awaitAllOrThrow([
     ...(server === undefined ? [] : [startServer(server)]),
     ...(options.operator === undefined ? [] : [startOperator(options.operator, runner, context)]),
     ...(['bridge', 'worker'] as const).map(async (name) => {
       const child = options[name];
       if (child === undefined) return;
       const spec = childSpec(name, child, {
-        ...surroundings,
+        ...common,
         kubeconfig: kubeconfigs?.[name] ?? context.paths.kubeconfig,
         embedded,
         systems: runner.state.systems,
@@ -304,17 +307,17 @@ async function openChosenCluster(
   return undefined;
 }
 
-async function loadState(paths: DataPaths, mode: Mode): Promise<State> {
+async function loadState(paths: DataPaths, mode: LocalMode): Promise<LocalState> {
   const state = await readState(paths.state);
   if (state === undefined) return { version: 1, mode, ports: {}, processes: {} };
-  const same = (Object.keys(mode) as (keyof Mode)[]).every((key) => state.mode[key] === mode[key]);
+  const same = (Object.keys(mode) as (keyof LocalMode)[]).every((key) => state.mode[key] === mode[key]);
   if (!same) {
     for (const name of processNames) {
-      if (await isAlive(state.processes[name])) {
-        const words = (m: Mode): string =>
+      if (await isRecordedProcessAlive(state.processes[name])) {
+        const describeMode = (m: LocalMode): string =>
           `cluster ${m.cluster}, Temporal ${m.temporal}${m.ephemeral ? ', ephemeral' : ''}`;
         throw new Error(
-          `${paths.root} is running with ${words(state.mode)}, but ${words(mode)} was requested; run "drover down" for it first, or use another data dir`,
+          `${paths.root} is running with ${describeMode(state.mode)}, but ${describeMode(mode)} was requested; run "drover down" for it first, or use another data dir`,
         );
       }
     }
@@ -322,9 +325,9 @@ async function loadState(paths: DataPaths, mode: Mode): Promise<State> {
   return { ...state, mode };
 }
 
-async function choosePortsFor(state: State): Promise<Record<PortName, number>> {
+async function choosePortsFor(state: LocalState): Promise<Record<PortName, number>> {
   const alive = new Set<ProcessName>();
-  for (const name of processNames) if (await isAlive(state.processes[name])) alive.add(name);
+  for (const name of processNames) if (await isRecordedProcessAlive(state.processes[name])) alive.add(name);
   return choosePorts({
     names: portNames,
     remembered: state.ports,
@@ -333,20 +336,22 @@ async function choosePortsFor(state: State): Promise<Record<PortName, number>> {
 }
 
 /** How long a process that is being restarted may take to stop, in milliseconds. */
-const STOP_MS = 15_000;
+const STOP_GRACE_MS = 15_000;
 /** The ports at which the bridge and the worker reach their dependencies. */
-const STOOD_ON = ['apiserver', 'temporal', 'server'] as const satisfies PortName[];
+const DEPENDENCY_PORTS = ['apiserver', 'temporal', 'server'] as const satisfies PortName[];
 
 /**
  * Stops the bridges and workers, so that they are restarted, if a dependency has moved to another port. This happens
  * when another process takes the port of one that died. They would otherwise retry the old address forever.
  */
-async function stopMisled(state: State, before: State['ports']): Promise<void> {
-  const hasMoved = STOOD_ON.some((name) => before[name] !== undefined && before[name] !== state.ports[name]);
+async function stopClientsOfMovedPorts(state: LocalState, previousPorts: LocalState['ports']): Promise<void> {
+  const hasMoved = DEPENDENCY_PORTS.some(
+    (name) => previousPorts[name] !== undefined && previousPorts[name] !== state.ports[name],
+  );
   if (!hasMoved) return;
   await Promise.all(
     (['bridge', 'worker', 'operatorBridge', 'operatorWorker'] as const).map((name) =>
-      stopProcess(state.processes[name], STOP_MS),
+      stopProcess(state.processes[name], STOP_GRACE_MS),
     ),
   );
 }
@@ -355,15 +360,18 @@ async function stopMisled(state: State, before: State['ports']): Promise<void> {
  * Records which systems have a test environment here. A bridge that serves different systems is stopped, so that it is
  * restarted.
  */
-async function chooseSystems(state: State, stands: Record<string, object | undefined>): Promise<void> {
-  const systems = Object.keys(stands).filter((system) => stands[system] !== undefined);
+async function chooseSystems(
+  state: LocalState,
+  environments: Record<string, object | undefined>,
+): Promise<void> {
+  const systems = Object.keys(environments).filter((system) => environments[system] !== undefined);
   if (systems.join() === (state.systems ?? []).join()) return;
-  await stopProcess(state.processes.bridge, STOP_MS);
+  await stopProcess(state.processes.bridge, STOP_GRACE_MS);
   state.systems = systems;
 }
 
 async function startTemporal(
-  runner: Runner,
+  runner: ProcessRunner,
   paths: DataPaths,
   program: string,
   namespace: string,

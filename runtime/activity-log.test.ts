@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { nameActivities } from './activity-log.js';
+import { createActivityLogInterceptor } from './activity-log.js';
 
 it('adds the subject of an activity to its log attributes once the input is known', async () => {
   const about = (input: unknown): Record<string, string> =>
     typeof input === 'string' ? { plan: input } : {};
-  const interceptors = nameActivities(about)({} as never);
+  const interceptors = createActivityLogInterceptor(about)({} as never);
   const attributes = (): unknown =>
     interceptors.outbound?.getLogAttributes?.({ activityId: '1' }, (given) => given);
   expect(attributes()).toEqual({ activityId: '1' });

@@ -5,8 +5,8 @@ import type { ActivityInterceptorsFactory } from '@temporalio/worker';
  *
  * @param getLogFields derives the fields from the activity's input
  */
-export const nameActivities =
-  (about: (input: unknown) => Record<string, string>): ActivityInterceptorsFactory =>
+export const createActivityLogInterceptor =
+  (getLogFields: (input: unknown) => Record<string, string>): ActivityInterceptorsFactory =>
   () => {
     let input: unknown;
     return {
@@ -17,7 +17,7 @@ export const nameActivities =
         },
       },
       outbound: {
-        getLogAttributes: (attributes, next) => next({ ...attributes, ...about(input) }),
+        getLogAttributes: (attributes, next) => next({ ...attributes, ...getLogFields(input) }),
       },
     };
   };

@@ -8,6 +8,6 @@ const DIGEST_LENGTH = 12;
  *
  * @param bundle the workflow code, which alone determines whether a run can resume on this build
  */
-export function buildName(version: string, bundle: string): string {
+export function defaultBuildName(version: string, bundle: string): string {
   return `${version}-${createHash('sha256').update(bundle).digest('hex').slice(0, DIGEST_LENGTH)}`;
 }

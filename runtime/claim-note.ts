@@ -26,9 +26,9 @@ export function createClaimNote(
         throw error;
       }
     },
-    async write(word, isFirst) {
+    async write(token, isFirst) {
       if (!isFirst) {
-        await handle.pause(word);
+        await handle.pause(token);
         return true;
       }
       try {
@@ -42,7 +42,7 @@ export function createClaimNote(
             workflowId: scheduleId,
             args: [],
           },
-          state: { paused: true, note: word },
+          state: { paused: true, note: token },
         });
         return true;
       } catch (error) {

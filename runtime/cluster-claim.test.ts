@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { createClusterClaim, REMEMBERED_WORDS } from './cluster-claim.js';
-import type { ClaimNote, ClaimState, ClaimWords, ClusterClaim } from './cluster-claim.js';
+import { createClusterClaim, REMEMBERED_CLAIM_TOKENS } from './cluster-claim.js';
+import type { ClaimNote, ClaimState, ClaimTokenStore, ClusterClaim } from './cluster-claim.js';
 
 /** A fake clock and a fake claim record in Temporal. */
 function createWorld() {
@@ -16,143 +16,148 @@ function createWorld() {
   return { world, note };
 }
 
-interface Memory {
+interface ClusterState {
   words: readonly string[];
   version: number;
 }
 
 /** Gives one process access to the claim tokens stored in its cluster. */
-function wordsOf(memory: Memory): ClaimWords {
+function createTokenStore(stored: ClusterState): ClaimTokenStore {
   let seen = -1;
   return {
     read: () => {
-      seen = memory.version;
-      return Promise.resolve(memory.words);
+      seen = stored.version;
+      return Promise.resolve(stored.words);
     },
     write: (words) => {
-      if (seen !== memory.version) return Promise.resolve(false);
-      memory.words = words;
-      seen = memory.version += 1;
+      if (seen !== stored.version) return Promise.resolve(false);
+      stored.words = words;
+      seen = stored.version += 1;
       return Promise.resolve(true);
     },
   };
 }
 
 const { world, note } = createWorld();
-const program = (memory: Memory, renews = true, over: Partial<ClaimNote> = {}): ClusterClaim =>
-  createClusterClaim({ words: wordsOf(memory), note: { ...note, ...over }, renews, now: () => world.now });
-const fresh = (): Memory => {
+const createClaim = (stored: ClusterState, renews = true, over: Partial<ClaimNote> = {}): ClusterClaim =>
+  createClusterClaim({
+    tokens: createTokenStore(stored),
+    note: { ...note, ...over },
+    renews,
+    now: () => world.now,
+  });
+const fresh = (): ClusterState => {
   world.note = undefined;
   return { words: [], version: 0 };
 };
-const copyOf = (memory: Memory): Memory => ({ ...memory });
+const copyOf = (stored: ClusterState): ClusterState => ({ ...stored });
 const kinds = (states: readonly ClaimState[]): string[] => states.map(({ kind }) => kind);
 /** Polls each claim in turn every 5 simulated seconds for `ms`, and returns the final states. */
-async function pass(ms: number, ...programs: readonly ClusterClaim[]): Promise<string[]> {
+async function pollFor(ms: number, ...claims: readonly ClusterClaim[]): Promise<string[]> {
   let last: ClaimState[] = [];
   for (const end = world.now + ms; world.now < end; world.now += 5000) {
     last = [];
-    for (const one of programs) last.push(await one.look());
+    for (const one of claims) last.push(await one.check());
   }
   return kinds(last);
 }
 
 it('is held by all replicas of one installation, and one of them rotates the token [S6.18]', async () => {
-  const memory = fresh();
-  const [one, two] = [program(memory), program(memory)];
-  expect(await pass(10_000, one, two)).toEqual(['held', 'held']);
+  const stored = fresh();
+  const [one, two] = [createClaim(stored), createClaim(stored)];
+  expect(await pollFor(10_000, one, two)).toEqual(['held', 'held']);
   const first = world.note;
-  expect(await pass(300_000, one, two)).toEqual(['held', 'held']);
+  expect(await pollFor(300_000, one, two)).toEqual(['held', 'held']);
   expect(world.note).not.toBe(first);
-  expect(memory.words).toContain(`a/${world.note}`);
+  expect(stored.words).toContain(`a/${world.note}`);
   // A replica that starts while the others are down recognizes the token as its own.
   world.now += 3_600_000;
-  expect(await program(memory).look()).toEqual({ kind: 'held' });
+  expect(await createClaim(stored).check()).toEqual({ kind: 'held' });
 });
 
 it('is reported as taken to an installation restored from the same etcd while the first one runs [S6.18]', async () => {
-  const memory = fresh();
-  const first = program(memory);
-  await pass(60_000, first);
-  const copy = copyOf(memory);
+  const stored = fresh();
+  const first = createClaim(stored);
+  await pollFor(60_000, first);
+  const copy = copyOf(stored);
   // The backup is now several tokens old.
-  await pass(120_000, first);
-  const second = program(copy);
-  expect(await pass(600_000, first, second)).toEqual(['held', 'taken']);
-  expect(await pass(20_000, first, program(copy, false))).toEqual(['held', 'taken']);
+  await pollFor(120_000, first);
+  const second = createClaim(copy);
+  expect(await pollFor(600_000, first, second)).toEqual(['held', 'taken']);
+  expect(await pollFor(20_000, first, createClaim(copy, false))).toEqual(['held', 'taken']);
 });
 
 it('passes to a remaining installation a minute after the last rotation, and never passes back', async () => {
-  const memory = fresh();
-  const first = program(memory);
-  await pass(60_000, first);
-  const copy = copyOf(memory);
-  await pass(120_000, first);
-  const second = program(copy);
-  const third = program(copyOf(copy));
-  expect(await pass(60_000, second, third)).toEqual(['taken', 'taken']);
+  const stored = fresh();
+  const first = createClaim(stored);
+  await pollFor(60_000, first);
+  const copy = copyOf(stored);
+  await pollFor(120_000, first);
+  const second = createClaim(copy);
+  const third = createClaim(copyOf(copy));
+  expect(await pollFor(60_000, second, third)).toEqual(['taken', 'taken']);
   // Both see that the token is unchanged, and only one of them wins.
-  const after = await pass(60_000, second, third);
+  const after = await pollFor(60_000, second, third);
   expect(after.toSorted()).toEqual(['held', 'taken']);
-  expect(await pass(300_000, first, second, third)).toEqual(['taken', ...after]);
+  expect(await pollFor(300_000, first, second, third)).toEqual(['taken', ...after]);
 });
 
 it('stays held when the cluster state is restored under a running process', async () => {
-  const memory = fresh();
-  const first = program(memory);
-  await pass(60_000, first);
-  const backup = copyOf(memory);
-  await pass(200_000, first);
-  Object.assign(memory, backup);
-  expect(await pass(120_000, first)).toEqual(['held']);
-  expect(memory.words).toContain(`a/${world.note}`);
+  const stored = fresh();
+  const first = createClaim(stored);
+  await pollFor(60_000, first);
+  const backup = copyOf(stored);
+  await pollFor(200_000, first);
+  Object.assign(stored, backup);
+  expect(await pollFor(120_000, first)).toEqual(['held']);
+  expect(stored.words).toContain(`a/${world.note}`);
 });
 
 it('survives a crash between the two writes', async () => {
-  const memory = fresh();
-  await pass(60_000, program(memory));
-  for (let crashes = 0; crashes < REMEMBERED_WORDS - 1; crashes += 1) {
-    const dies = program(memory, true, { write: () => Promise.reject(new Error('killed')) });
-    await dies.look();
+  const stored = fresh();
+  await pollFor(60_000, createClaim(stored));
+  for (let crashes = 0; crashes < REMEMBERED_CLAIM_TOKENS - 1; crashes += 1) {
+    const crashing = createClaim(stored, true, { write: () => Promise.reject(new Error('killed')) });
+    await crashing.check();
     world.now += 30_000;
-    await expect(dies.look()).rejects.toThrow('killed');
-    expect(await program(memory).look()).toEqual({ kind: 'held' });
+    await expect(crashing.check()).rejects.toThrow('killed');
+    expect(await createClaim(stored).check()).toEqual({ kind: 'held' });
   }
 });
 
 it('stays held, including by new workers, while Temporal rejects new tokens', async () => {
-  const memory = fresh();
-  await pass(60_000, program(memory));
-  const first = program(memory, true, { write: () => Promise.reject(new Error('not allowed')) });
-  for (let looks = 0; looks < 3 * REMEMBERED_WORDS; looks += 1, world.now += 20_000)
-    await first.look().catch(() => undefined);
-  expect(memory.words).toHaveLength(REMEMBERED_WORDS);
-  expect(await program(memory, false).look()).toEqual({ kind: 'held' });
+  const stored = fresh();
+  await pollFor(60_000, createClaim(stored));
+  const first = createClaim(stored, true, { write: () => Promise.reject(new Error('not allowed')) });
+  for (let polls = 0; polls < 3 * REMEMBERED_CLAIM_TOKENS; polls += 1, world.now += 20_000)
+    await first.check().catch(() => undefined);
+  expect(stored.words).toHaveLength(REMEMBERED_CLAIM_TOKENS);
+  expect(await createClaim(stored, false).check()).toEqual({ kind: 'held' });
 });
 
 it('is not held by the slower of two installations that claim a new ID', async () => {
-  const memory = fresh();
-  const slow = program({ words: [], version: 0 }, true, {
+  const stored = fresh();
+  const slow = createClaim({ words: [], version: 0 }, true, {
     read: () => Promise.resolve({ place: world.place, word: undefined }),
   });
-  expect(await program(memory).look()).toEqual({ kind: 'held' });
-  expect((await slow.look()).kind).toBe('taken');
+  expect(await createClaim(stored).check()).toEqual({ kind: 'held' });
+  expect((await slow.check()).kind).toBe('taken');
 });
 
 it('is still held after the same address temporarily served a different Temporal [S6.18]', async () => {
-  const memory = fresh();
-  const first = program(memory);
-  expect(await pass(60_000, first)).toEqual(['held']);
-  const standing = world.note;
+  const stored = fresh();
+  const first = createClaim(stored);
+  expect(await pollFor(60_000, first)).toEqual(['held']);
+  const original = world.note;
   for (const place of ['b', 'c']) {
     Object.assign(world, { place, note: undefined });
-    expect(await pass(300_000, first)).toEqual(['held']);
+    expect(await pollFor(300_000, first)).toEqual(['held']);
   }
-  Object.assign(world, { place: 'a', note: standing });
+  Object.assign(world, { place: 'a', note: original });
   // A restarted process recognizes the token too, but does not accept a token from one Temporal in another.
-  expect(await program(memory).look()).toEqual({ kind: 'held' });
-  Object.assign(world, { place: 'd', note: standing });
-  expect(kinds([await program(memory).look()])).toEqual(['taken']);
+  expect(await createClaim(stored).check()).toEqual({ kind: 'held' });
+  Object.assign(world, { place: 'd', note: original });
+  expect(kinds([await createClaim(stored).check()])).toEqual(['taken']);
   Object.assign(world, { place: 'a' });
-  expect(memory.words.length).toBeLessThanOrEqual(4 * REMEMBERED_WORDS);
+  expect(stored.words.length).toBeLessThanOrEqual(4 * REMEMBERED_CLAIM_TOKENS);
 });

@@ -7,11 +7,11 @@
 import { randomBytes } from 'node:crypto';
 
 /** The tokens that an installation has written, stored in its own cluster as `place/token` entries. */
-export interface ClaimWords {
+export interface ClaimTokenStore {
   /** Returns the latest entries, newest first. */
   read(): Promise<readonly string[]>;
   /** Replaces the entries that were last read. Returns false if another replica wrote first. */
-  write(words: readonly string[]): Promise<boolean>;
+  write(tokens: readonly string[]): Promise<boolean>;
 }
 
 /** The record in Temporal that holds the current token. */
@@ -25,7 +25,7 @@ export interface ClaimNote {
    * @param isFirst whether no token existed before
    * @returns false if another process wrote the first token
    */
-  write(word: string, isFirst: boolean): Promise<boolean>;
+  write(token: string, isFirst: boolean): Promise<boolean>;
 }
 
 /**
@@ -36,11 +36,11 @@ export type ClaimState = { kind: 'held' } | { kind: 'taken'; stillMs: number };
 /** One process's view of a claim. */
 export interface ClusterClaim {
   /** Checks who owns the ID and renews the token when it is due. Rejects if ownership cannot be determined. */
-  look(): Promise<ClaimState>;
+  check(): Promise<ClaimState>;
 }
 
 /** Tokens remembered per place. A crash between the two writes can lose one, and a second crash another. */
-export const REMEMBERED_WORDS = 3;
+export const REMEMBERED_CLAIM_TOKENS = 3;
 /**
  * Number of places whose tokens are remembered. An installation that is pointed at another Temporal server and then
  * back must recognize its own token.
@@ -56,71 +56,69 @@ const TAKE_OVER_MS = 60_000;
  * @param options.now a monotonic clock in milliseconds; clocks of different machines are never compared
  */
 export function createClusterClaim(options: {
-  words: ClaimWords;
+  tokens: ClaimTokenStore;
   note: ClaimNote;
   renews: boolean;
   now?: () => number;
   renewMs?: number;
   takeOverMs?: number;
 }): ClusterClaim {
-  const { words, note, renews, now = () => performance.now() } = options;
+  const { tokens, note, renews, now = () => performance.now() } = options;
   const { renewMs = RENEW_MS, takeOverMs = TAKE_OVER_MS } = options;
-  let last: { said: string | undefined; since: number } | undefined;
+  let last: { entry: string | undefined; since: number } | undefined;
   // A token known to be ours stays ours, even if the cluster's storage is rolled back while the process runs.
   let ours: readonly string[] = [];
 
-  const remember = (said: string): void => {
-    ours = latest([said, ...ours]);
+  const remember = (entry: string): void => {
+    ours = pruneEntries([entry, ...ours]);
   };
 
   /** @param current undefined if the ID was never claimed */
-  async function renew(
-    place: string,
-    standing: string | undefined,
-    own: readonly string[],
-  ): Promise<boolean> {
-    const word = randomBytes(12).toString('base64url');
-    const said = `${place}/${word}`;
+  async function renew(place: string, current: string | undefined, own: readonly string[]): Promise<boolean> {
+    const token = randomBytes(12).toString('base64url');
+    const entry = `${place}/${token}`;
     // Always retain the current token, because it stays in Temporal until a write of a new one succeeds.
-    const known = [...ours.filter((one) => one === standing), ...own];
+    const known = [...ours.filter((one) => one === current), ...own];
     // Write to the cluster first. A token that exists only in Temporal would appear to be another installation's.
-    if (!(await words.write(latest([said, ...known])))) return true;
-    const isSaid = await note.write(word, standing === undefined);
-    if (isSaid) {
-      last = { said, since: now() };
-      remember(said);
+    if (!(await tokens.write(pruneEntries([entry, ...known])))) return true;
+    const isWritten = await note.write(token, current === undefined);
+    if (isWritten) {
+      last = { entry, since: now() };
+      remember(entry);
     }
-    return isSaid;
+    return isWritten;
   }
 
   return {
-    async look() {
+    async check() {
       // The order matters: a token in Temporal was written to the cluster first.
-      const { place, word } = await note.read();
-      const own = await words.read();
-      const said = word === undefined ? undefined : `${place}/${word}`;
-      if (last === undefined || last.said !== said) last = { said, since: now() };
+      const { place, word: token } = await note.read();
+      const own = await tokens.read();
+      const entry = token === undefined ? undefined : `${place}/${token}`;
+      if (last === undefined || last.entry !== entry) last = { entry, since: now() };
       const stillMs = now() - last.since;
-      if (said === undefined) {
+      if (entry === undefined) {
         const isHeld = !renews || (await renew(place, undefined, own));
         return isHeld ? { kind: 'held' } : { kind: 'taken', stillMs: 0 };
       }
-      if (own.includes(said) || ours.includes(said)) {
-        remember(said);
-        if (renews && stillMs >= renewMs) await renew(place, said, own);
+      if (own.includes(entry) || ours.includes(entry)) {
+        remember(entry);
+        if (renews && stillMs >= renewMs) await renew(place, entry, own);
         return { kind: 'held' };
       }
       // The next check detects whether another installation took over at the same time.
-      if (renews && stillMs >= takeOverMs) await renew(place, said, own);
+      if (renews && stillMs >= takeOverMs) await renew(place, entry, own);
       return { kind: 'taken', stillMs };
     },
   };
 }
 
 /** Keeps the newest few entries for each of the newest few places. The input is ordered newest first. */
-function latest(words: readonly string[]): string[] {
-  const placeOf = (said: string): string => said.slice(0, said.indexOf('/'));
-  const all = [...new Set(words)];
+function pruneEntries(tokens: readonly string[]): string[] {
+  const placeOf = (entry: string): string => entry.slice(0, entry.indexOf('/'));
+  const all = [...new Set(tokens)];
   const places = [...new Set(all.map(placeOf))].slice(0, REMEMBERED_PLACES);
-  return places.flatMap((place) => all.filter((said) => placeOf(said) === place).slice(0, REMEMBERED_WORDS));
+  return places.flatMap((place) =>
+    all.filter((entry) => placeOf(entry) === place).slice(0, REMEMBERED_CLAIM_TOKENS),
+  );
 }

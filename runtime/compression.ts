@@ -28,11 +28,11 @@ const decompress = promisify(inflate);
  */
 export function createCompressionCodec(): PayloadCodec {
   return {
-    encode: (payloads) => Promise.all(payloads.map(shrink)),
+    encode: (payloads) => Promise.all(payloads.map(compressPayload)),
     async decode(payloads) {
       const expanded: Payload[] = [];
       // Decode sequentially, so that one payload's temporary buffers can be freed before the next is inflated.
-      for (const payload of payloads) expanded.push(await expand(payload));
+      for (const payload of payloads) expanded.push(await decompressPayload(payload));
       return expanded;
     },
   };
@@ -41,20 +41,20 @@ export function createCompressionCodec(): PayloadCodec {
 /** The data converter for an installation without keys. It only compresses. */
 export const compressingConverter = (): DataConverter => ({ payloadCodecs: [createCompressionCodec()] });
 
-async function shrink(payload: Payload): Promise<Payload> {
+async function compressPayload(payload: Payload): Promise<Payload> {
   if ((payload.data?.length ?? 0) < MIN_BYTES) return payload;
   const whole = proto.encode(payload).finish();
   const data = await compress(whole);
-  return isWorthIt(whole.length, data.length)
+  return shouldCompress(whole.length, data.length)
     ? { metadata: { encoding: Buffer.from(COMPRESSED) }, data }
     : payload;
 }
 
 /** A payload that compresses too well would be rejected as a decompression bomb, so it is left uncompressed. */
-const isWorthIt = (whole: number, compressed: number): boolean =>
+const shouldCompress = (whole: number, compressed: number): boolean =>
   compressed < whole && whole <= Math.min(MAX_BYTES, compressed * MAX_RATIO);
 
-async function expand(payload: Payload): Promise<Payload> {
+async function decompressPayload(payload: Payload): Promise<Payload> {
   const encoding = payload.metadata?.['encoding'];
   if (encoding === undefined || encoding === null || Buffer.from(encoding).toString() !== COMPRESSED)
     return payload;

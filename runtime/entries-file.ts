@@ -6,7 +6,7 @@ import { errorMessage } from '../api/core/errors.js';
  *
  * @throws Error that names the file and never includes its content
  */
-export async function readEntries(path: string): Promise<Record<string, string>> {
+export async function readEntriesFile(path: string): Promise<Record<string, string>> {
   const text = await readFile(path, 'utf8').catch((error: unknown) => {
     throw new Error(`cannot read "${path}": ${errorMessage(error)}`, {
       cause: error,
@@ -19,11 +19,11 @@ export async function readEntries(path: string): Promise<Record<string, string>>
     // Drop the JSON.parse error, because its message quotes the content.
     throw new Error(`"${path}" is not JSON`);
   }
-  if (!isTexts(value)) throw new Error(`"${path}" is not an object whose values are strings`);
+  if (!isStringRecord(value)) throw new Error(`"${path}" is not an object whose values are strings`);
   return value;
 }
 
-const isTexts = (value: unknown): value is Record<string, string> =>
+const isStringRecord = (value: unknown): value is Record<string, string> =>
   typeof value === 'object' &&
   value !== null &&
   !Array.isArray(value) &&

@@ -26,8 +26,8 @@ export async function withLock<T>(path: string, options: LockOptions, work: () =
     token: randomUUID(),
   });
   const deadline = Date.now() + options.timeoutMs;
-  let told = false;
-  while (!(await tryTake(path, own))) {
+  let notified = false;
+  while (!(await tryAcquire(path, own))) {
     const held = await read(path);
     if (held === undefined) continue;
     const holder = parseHolder(held);
@@ -35,8 +35,8 @@ export async function withLock<T>(path: string, options: LockOptions, work: () =
       await removeStale(path, held);
       continue;
     }
-    if (!told) options.onWait?.(holder.pid);
-    told = true;
+    if (!notified) options.onWait?.(holder.pid);
+    notified = true;
     if (Date.now() >= deadline) {
       throw new Error(
         `${path} is held by process ${holder.pid}, still alive after ${Math.round(options.timeoutMs / 1000)} s; ` +
@@ -53,7 +53,7 @@ export async function withLock<T>(path: string, options: LockOptions, work: () =
 }
 
 // Writes to a temporary name first, so that a lock file is never seen half-written.
-async function tryTake(path: string, content: string): Promise<boolean> {
+async function tryAcquire(path: string, content: string): Promise<boolean> {
   const draft = `${path}.${randomUUID()}`;
   await writeFile(draft, content, { mode: 0o600 });
   try {

@@ -9,17 +9,17 @@ it('serves liveness, readiness with the missing dependencies, and metrics [S5.54
     metrics: () => Promise.resolve({ text: 'up 1\n', contentType: 'text/plain; version=0.0.4' }),
     notReady: () => missing,
   });
-  const ask = async (path: string): Promise<[number, string]> => {
+  const get = async (path: string): Promise<[number, string]> => {
     const response = await fetch(`http://127.0.0.1:${server.ports[0] ?? 0}${path}`);
     return [response.status, await response.text()];
   };
   try {
-    expect(await ask('/healthz')).toEqual([200, 'ok\n']);
-    expect(await ask('/readyz')).toEqual([503, 'Temporal\n']);
+    expect(await get('/healthz')).toEqual([200, 'ok\n']);
+    expect(await get('/readyz')).toEqual([503, 'Temporal\n']);
     missing.length = 0;
-    expect(await ask('/readyz')).toEqual([200, 'ok\n']);
-    expect(await ask('/metrics')).toEqual([200, 'up 1\n']);
-    expect((await ask('/else'))[0]).toBe(404);
+    expect(await get('/readyz')).toEqual([200, 'ok\n']);
+    expect(await get('/metrics')).toEqual([200, 'up 1\n']);
+    expect((await get('/else'))[0]).toBe(404);
   } finally {
     await server.close();
   }

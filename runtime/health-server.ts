@@ -24,7 +24,7 @@ export async function serveHealth(options: {
   metrics: () => Promise<{ text: string; contentType: string }>;
   notReady: () => string[];
 }): Promise<HealthServer> {
-  const answer: RequestListener = (request, response) => {
+  const handleRequest: RequestListener = (request, response) => {
     const send = (code: number, type: string, body: string): void => {
       response.writeHead(code, { 'content-type': type }).end(body);
     };
@@ -58,7 +58,7 @@ export async function serveHealth(options: {
   const { host } = options;
   const servers = await Promise.all(
     [...new Set(options.ports)].map(async (port): Promise<Server> => {
-      const server = createServer(answer);
+      const server = createServer(handleRequest);
       await listen(server, { host, port, setting: '--health-port or --metrics-port' });
       return server;
     }),

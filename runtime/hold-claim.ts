@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { createClusterClaim } from './cluster-claim.js';
-import type { ClaimNote, ClaimWords } from './cluster-claim.js';
+import type { ClaimNote, ClaimTokenStore } from './cluster-claim.js';
 import { isRefusedByTemporal } from './refused-by-temporal.js';
 
 /** A claim that was held when it was opened. */
@@ -27,7 +27,7 @@ const TAKEN_MS = 5000;
  * @param options.onWait called with the reason why no work is started
  */
 export async function holdClaim(options: {
-  words: ClaimWords;
+  tokens: ClaimTokenStore;
   note: ClaimNote;
   renews: boolean;
   where: { cluster: string; temporal: string };
@@ -46,7 +46,7 @@ export async function holdClaim(options: {
   const taken = takenMessage(where);
 
   for (let shown: string | undefined; !signal.aborted;) {
-    const found = await claim.look().catch((error: unknown) => ({ kind: 'unknown', error }) as const);
+    const found = await claim.check().catch((error: unknown) => ({ kind: 'unknown', error }) as const);
     if (found.kind === 'held') break;
     if (found.kind === 'unknown' && isRefused(found.error)) {
       log.warn(
@@ -70,7 +70,7 @@ export async function holdClaim(options: {
       await sleep(heldMs, undefined, { signal }).catch(() => undefined);
       if (signal.aborted) break;
       // A failed check must not stop a failover.
-      const found = await claim.look().catch((error: unknown) => {
+      const found = await claim.check().catch((error: unknown) => {
         // Missing permissions are logged only at startup.
         if (isRefused(error)) return;
         log.warn({ err: error }, 'cannot determine whether this installation still owns its cluster id');

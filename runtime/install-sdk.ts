@@ -1,7 +1,7 @@
 import { Runtime } from '@temporalio/worker';
 import type { MetricsExporterConfig } from '@temporalio/worker';
 import type { Logger } from 'pino';
-import { sdkLog } from './sdk-log.js';
+import { createSdkLogger } from './sdk-log.js';
 
 /**
  * Installs the Temporal SDK runtime, once per process. SDK logs go to the process's logger. The SDK does not handle
@@ -10,13 +10,13 @@ import { sdkLog } from './sdk-log.js';
  * @param options.about derives log fields from the workflow ID in an SDK log line
  * @param options.metrics the exporter for SDK metrics; if unset, they are not exported
  */
-export function installSdk(
+export function installTemporalRuntime(
   log: Logger,
   options: { about?: (workflowId: string) => object; metrics?: MetricsExporterConfig } = {},
 ): void {
   const { about, metrics } = options;
   Runtime.install({
-    logger: sdkLog(log, about),
+    logger: createSdkLogger(log, about),
     shutdownSignals: [],
     telemetryOptions: {
       logging: { forward: {}, filter: { core: 'WARN', other: 'ERROR' } },

@@ -10,7 +10,7 @@ export function listen(server: Server, at: { host: string; port: number; setting
   const { host, port, setting } = at;
   return new Promise((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException): void => {
-      reject(new Error(`${host}:${port} (${setting}) ${whyNot(error, host)}`, { cause: error }));
+      reject(new Error(`${host}:${port} (${setting}) ${describeListenError(error, host)}`, { cause: error }));
     };
     server.once('error', fail);
     server.listen(port, host, () => {
@@ -20,7 +20,7 @@ export function listen(server: Server, at: { host: string; port: number; setting
   });
 }
 
-function whyNot({ code, message }: NodeJS.ErrnoException, host: string): string {
+function describeListenError({ code, message }: NodeJS.ErrnoException, host: string): string {
   switch (code) {
     case 'EADDRINUSE':
       return 'is already in use: stop the process that listens on it, or set another port';

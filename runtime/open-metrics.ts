@@ -11,9 +11,9 @@ export function joinOpenMetrics(page: string, text: string): string {
   const counters = new Set([...text.matchAll(COUNTER)].map(([, name = '']) => name));
   const lines = text
     .split('\n')
-    .filter((line) => line !== '' && (!line.startsWith('#') || DESCRIBES.test(line)))
+    .filter((line) => line !== '' && (!line.startsWith('#') || METADATA_LINE.test(line)))
     .map((line) =>
-      line.replace(DESCRIBES, (found, what: string, name: string) => {
+      line.replace(METADATA_LINE, (found, what: string, name: string) => {
         const bare = name.replace(/_total$/, '');
         return counters.has(bare) ? `# ${what} ${bare} ` : found;
       }),
@@ -22,4 +22,4 @@ export function joinOpenMetrics(page: string, text: string): string {
   return `${body}${lines.map((line) => `${line}\n`).join('')}${END}`;
 }
 
-const DESCRIBES = /^# (TYPE|HELP) (\S+) /;
+const METADATA_LINE = /^# (TYPE|HELP) (\S+) /;

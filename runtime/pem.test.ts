@@ -2,9 +2,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { checkAuthorities, checkPair, readPem } from './pem.js';
+import { validateCaBundle, validateKeyPair, readPem } from './pem.js';
 import { readTemporalConfig } from './temporal/config.js';
-import { issueCertificate, makeAuthority, validFor } from './x509.js';
+import { issueCertificate, createCertificateAuthority, validFor } from './x509.js';
 import type { KeyPair } from './x509.js';
 
 const DAY_MS = 86_400_000;
@@ -13,16 +13,16 @@ const later = new Date(now.getTime() + 3 * DAY_MS);
 const validity = validFor(now, 2 * DAY_MS);
 
 let folder: string;
-let authority: KeyPair;
+let ca: KeyPair;
 let client: KeyPair;
 let other: KeyPair;
 let env: Record<string, string>;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-pem-'));
-  authority = await makeAuthority('ca', validity);
-  const issue = () => issueCertificate(authority, { commonName: 'c', usage: ['client'], validity });
+  ca = await createCertificateAuthority('ca', validity);
+  const issue = () => issueCertificate(ca, { commonName: 'c', usage: ['client'], validity });
   [client, other] = await Promise.all([issue(), issue()]);
-  const files = { ca: authority.cert, cert: client.cert, key: client.key, other: other.key, junk: 'junk' };
+  const files = { ca: ca.cert, cert: client.cert, key: client.key, other: other.key, junk: 'junk' };
   for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text);
   env = {
     TEMPORAL_ADDRESS: 'temporal:7233',
@@ -33,33 +33,35 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-const pem = (text: string) => ({ called: 'it', text });
+const pem = (text: string) => ({ label: 'it', text });
 
 describe('externally managed certificates', () => {
   it('must be a matching pair within the validity period', () => {
-    expect(checkPair(pem(client.cert), pem(client.key), now).subject).toContain('CN=c');
-    expect(() => checkPair(pem(client.cert), pem(client.key), later)).toThrow(/it expired on .*renew it/);
-    expect(() => checkPair(pem(client.cert), pem(client.key), new Date(0))).toThrow(
+    expect(validateKeyPair(pem(client.cert), pem(client.key), now).subject).toContain('CN=c');
+    expect(() => validateKeyPair(pem(client.cert), pem(client.key), later)).toThrow(
+      /it expired on .*renew it/,
+    );
+    expect(() => validateKeyPair(pem(client.cert), pem(client.key), new Date(0))).toThrow(
       /is not valid before .*: replace it/,
     );
-    expect(() => checkPair(pem(client.cert), pem(other.key), now)).toThrow(/does not match/);
-    expect(() => checkPair(pem('x'), pem(client.key), now)).toThrow('it is not a PEM certificate');
-    expect(() => checkPair(pem(client.cert), pem('x'), now)).toThrow(
+    expect(() => validateKeyPair(pem(client.cert), pem(other.key), now)).toThrow(/does not match/);
+    expect(() => validateKeyPair(pem('x'), pem(client.key), now)).toThrow('it is not a PEM certificate');
+    expect(() => validateKeyPair(pem(client.cert), pem('x'), now)).toThrow(
       'it is not an unencrypted PEM private key',
     );
     expect(() => readPem(join(folder, 'nowhere'), 'it')).toThrow(/cannot read it: no such file/);
   });
 
   it('in a CA bundle may be expired as long as one is valid', async () => {
-    const next = await makeAuthority('next', validFor(later, DAY_MS));
+    const next = await createCertificateAuthority('next', validFor(later, DAY_MS));
     expect(() => {
-      checkAuthorities(pem(authority.cert + next.cert), later);
+      validateCaBundle(pem(ca.cert + next.cert), later);
     }).not.toThrow();
     expect(() => {
-      checkAuthorities(pem(authority.cert), later);
+      validateCaBundle(pem(ca.cert), later);
     }).toThrow('expired on');
     expect(() => {
-      checkAuthorities(pem('junk'), now);
+      validateCaBundle(pem('junk'), now);
     }).toThrow('not a PEM certificate');
   });
 });

@@ -6,7 +6,7 @@ import { errorMessage } from '../api/core/errors.js';
 
 /** A certificate or key, with a label for messages. */
 export interface Pem {
-  called: string;
+  label: string;
   text: string;
 }
 
@@ -18,13 +18,13 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
  * @param label names the file and the setting that it comes from
  * @throws Error with a one-sentence message
  */
-export function readPem(path: string, called: string): Pem {
+export function readPem(path: string, label: string): Pem {
   try {
-    return { called, text: readFileSync(path, 'utf8') };
+    return { label, text: readFileSync(path, 'utf8') };
   } catch (error) {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
     const why = isMissing ? 'no such file' : errorMessage(error);
-    throw new Error(`cannot read ${called}: ${why}; mount it, or correct the path`, { cause: error });
+    throw new Error(`cannot read ${label}: ${why}; mount it, or correct the path`, { cause: error });
   }
 }
 
@@ -34,11 +34,11 @@ export function readPem(path: string, called: string): Pem {
  * @returns the first certificate in the PEM text
  * @throws Error with a one-sentence message if it is unparsable, has expired, or does not match the key
  */
-export function checkPair(cert: Pem, key: Pem, now: Date): X509Certificate {
-  const certificate = certificateOf(cert, now);
-  if (!certificate.checkPrivateKey(keyOf(key)))
+export function validateKeyPair(cert: Pem, key: Pem, now: Date): X509Certificate {
+  const certificate = parseValidCertificate(cert, now);
+  if (!certificate.checkPrivateKey(parsePrivateKey(key)))
     throw new Error(
-      `${cert.called} does not match ${key.called}: provide a certificate and key from the same pair`,
+      `${cert.label} does not match ${key.label}: provide a certificate and key from the same pair`,
     );
   return certificate;
 }
@@ -48,41 +48,41 @@ export function checkPair(cert: Pem, key: Pem, now: Date): X509Certificate {
  *
  * @throws Error with a one-sentence message
  */
-export function checkAuthorities({ called, text }: Pem, now: Date): void {
+export function validateCaBundle({ label, text }: Pem, now: Date): void {
   const [first = text, ...others] = text.match(CERTIFICATE) ?? [];
-  const isGood = (block: string): boolean => {
+  const isValid = (block: string): boolean => {
     try {
-      certificateOf({ called, text: block }, now);
+      parseValidCertificate({ label, text: block }, now);
       return true;
     } catch {
       return false;
     }
   };
-  if (!others.some(isGood)) certificateOf({ called, text: first }, now);
+  if (!others.some(isValid)) parseValidCertificate({ label, text: first }, now);
 }
 
-function certificateOf({ called, text }: Pem, now: Date): X509Certificate {
+function parseValidCertificate({ label, text }: Pem, now: Date): X509Certificate {
   let certificate: X509Certificate;
   try {
     certificate = new X509Certificate(text);
   } catch (error) {
-    throw new Error(`${called} is not a PEM certificate: replace it with one`, { cause: error });
+    throw new Error(`${label} is not a PEM certificate: replace it with one`, { cause: error });
   }
   const from = new Date(certificate.validFrom);
   const until = new Date(certificate.validTo);
-  if (until <= now) throw new Error(`${called} expired on ${until.toISOString()}: renew it`);
+  if (until <= now) throw new Error(`${label} expired on ${until.toISOString()}: renew it`);
   if (from > now)
     throw new Error(
-      `${called} is not valid before ${from.toISOString()}: replace it, or correct the system clock`,
+      `${label} is not valid before ${from.toISOString()}: replace it, or correct the system clock`,
     );
   return certificate;
 }
 
-function keyOf({ called, text }: Pem): KeyObject {
+function parsePrivateKey({ label, text }: Pem): KeyObject {
   try {
     return createPrivateKey(text);
   } catch (error) {
-    throw new Error(`${called} is not an unencrypted PEM private key: replace it with one`, {
+    throw new Error(`${label} is not an unencrypted PEM private key: replace it with one`, {
       cause: error,
     });
   }

@@ -1,12 +1,12 @@
 import { totalmem } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import { createProgramMetrics } from './program-metrics.js';
+import { createComponentMetrics } from './program-metrics.js';
 import { openSdkMetrics } from './sdk-metrics.js';
 
 describe('process metrics', () => {
   it('report readiness, the memory limit, and the seal keys once they are loaded', async () => {
     let isReady = false;
-    const metrics = createProgramMetrics({ program: 'worker', isReady: () => isReady });
+    const metrics = createComponentMetrics({ program: 'worker', isReady: () => isReady });
     const line = async (name: string): Promise<string[]> =>
       (await metrics.page()).text.split('\n').filter((text) => text.startsWith(name));
     expect(await line('drover_ready')).toEqual(['drover_ready{program="worker"} 0']);
@@ -21,7 +21,7 @@ describe('process metrics', () => {
 
     expect(await line('drover_seal_')).toEqual(['drover_seal_keys{program="worker"} 0']);
     const keys: [{ at: number }, { at: number }] = [{ at: 2000 }, { at: 1000 }];
-    metrics.watchSealRing({ current: () => keys, knownAt: () => 5000 }, ({ at }) => new Date(at));
+    metrics.watchSealKeyring({ current: () => keys, loadedAt: () => 5000 }, ({ at }) => new Date(at));
     expect(await line('drover_seal_')).toEqual([
       'drover_seal_keys{program="worker"} 2',
       'drover_seal_newest_key_timestamp_seconds{program="worker"} 2',
@@ -30,7 +30,7 @@ describe('process metrics', () => {
   });
 
   it('count requests by resource, with bounded cardinality', async () => {
-    const metrics = createProgramMetrics({ program: 'bridge', isReady: () => true });
+    const metrics = createComponentMetrics({ program: 'bridge', isReady: () => true });
     for (let n = 0; n < 300; n += 1)
       metrics.onExchange({ verb: 'get', resource: `kind${n}`, code: '200', seconds: 0.01 });
     metrics.onExchange({ verb: 'get', resource: 'kind0', code: '429', seconds: 0.2 });
@@ -49,7 +49,7 @@ describe('process metrics', () => {
 
 it('serves its own metrics and notes the failure when the SDK metrics cannot be read', async () => {
   const sdk = await openSdkMetrics();
-  const { text } = await createProgramMetrics({ program: 'worker', isReady: () => true, sdk }).page();
+  const { text } = await createComponentMetrics({ program: 'worker', isReady: () => true, sdk }).page();
   expect(text).toMatch(/^drover_ready\{program="worker"\} 1$/m);
   expect(text).toMatch(/^# cannot read the Temporal SDK metrics: .+$/m);
 });

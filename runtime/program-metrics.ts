@@ -5,7 +5,7 @@ import { createHistogram, ExemplarRegistry } from './histogram.js';
 import type { Exemplar } from './histogram.js';
 import { joinOpenMetrics } from './open-metrics.js';
 import { packageVersion } from './package-version.js';
-import type { Ring } from './ring.js';
+import type { ReloadingKeyring } from './ring.js';
 import type { SdkMetrics } from './sdk-metrics.js';
 
 /**
@@ -15,14 +15,14 @@ import type { SdkMetrics } from './sdk-metrics.js';
 export const EVENT_LOOP_TICK_MS = 50;
 
 /** A core component of Drover. */
-export type ProgramName = 'bridge' | 'worker' | 'server';
+export type CoreComponentName = 'bridge' | 'worker' | 'server';
 /** Operators built with the task-flow kit export the same metrics. */
-type Counted = ProgramName | SatelliteName | 'operator';
+type ComponentLabel = CoreComponentName | RemoteComponentName | 'operator';
 /** A remote component that serves one system and runs outside the core installation. */
-export type SatelliteName = 'hub-agent' | 'gateway';
+export type RemoteComponentName = 'hub-agent' | 'gateway';
 
 /** One API server request, for metrics. */
-interface ApiExchange {
+interface ApiRequestRecord {
   verb: string;
   resource: string;
   code: string;
@@ -30,7 +30,7 @@ interface ApiExchange {
 }
 
 /** A snapshot of the seal keyring. Times are Unix milliseconds. */
-interface RingState {
+interface KeyringState {
   keys: number;
   /** When the newest key was created. */
   newestAt: number;
@@ -38,25 +38,25 @@ interface RingState {
   readAt: number;
 }
 
-export interface ProgramMetrics {
+export interface ComponentMetrics {
   registry: Registry;
   /** Records an API server request. */
-  onExchange: (exchange: ApiExchange) => void;
+  onExchange: (exchange: ApiRequestRecord) => void;
   /**
    * Registers the seal keyring once it is loaded. It is read on every scrape.
    *
    * @param createdAt returns a key's creation time; the first key in the keyring is the newest
    */
-  watchSealRing: <K>(
-    ring: Pick<Ring<readonly [K, ...K[]]>, 'current' | 'knownAt'>,
-    madeAt: (key: K) => Date,
+  watchSealKeyring: <K>(
+    keyring: Pick<ReloadingKeyring<readonly [K, ...K[]]>, 'current' | 'loadedAt'>,
+    createdAt: (key: K) => Date,
   ) => void;
   /** Returns all metrics as Prometheus text, including those of the Temporal SDK. */
   page: () => Promise<{ text: string; contentType: string }>;
 }
 
 /** Registers a gauge that is collected on every scrape. */
-type MakeGauge = (name: string, help: string, collect: (this: Gauge<'program'>) => void) => void;
+type RegisterGauge = (name: string, help: string, collect: (this: Gauge<'program'>) => void) => void;
 
 /** Limits label cardinality, because actions can target any kind. Further resources are counted as `other`. */
 const MAX_RESOURCES = 200;
@@ -68,17 +68,17 @@ const MAX_RESOURCES = 200;
  * @param options.sdk the Temporal SDK's metrics, if they are exported
  * @param options.exemplar enables trace exemplars on histograms, and with them the OpenMetrics format
  */
-export function createProgramMetrics(options: {
-  program: Counted;
+export function createComponentMetrics(options: {
+  program: ComponentLabel;
   isReady: () => boolean;
   sdk?: Pick<SdkMetrics, 'text'>;
   exemplar?: Exemplar | undefined;
-}): ProgramMetrics {
+}): ComponentMetrics {
   const { program, isReady, sdk, exemplar } = options;
   const registry = exemplar === undefined ? new Registry() : new ExemplarRegistry(exemplar);
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: EVENT_LOOP_TICK_MS });
-  const own = { program };
-  const gauge: MakeGauge = (name, help, collect) => {
+  const labels = { program };
+  const gauge: RegisterGauge = (name, help, collect) => {
     registry.registerMetric(
       new Gauge({ name, help, labelNames: ['program'] as const, registers: [], collect }),
     );
@@ -91,29 +91,33 @@ export function createProgramMetrics(options: {
     registers: [registry],
   }).set({ program, version: packageVersion() }, 1);
   gauge('drover_ready', 'Whether the component is ready according to /readyz (1 or 0).', function () {
-    this.set(own, isReady() ? 1 : 0);
+    this.set(labels, isReady() ? 1 : 0);
   });
   gauge(
     'drover_memory_limit_bytes',
     'Memory available to the process: the container limit, or else the total memory of the machine.',
     function () {
-      this.set(own, memoryLimit());
+      this.set(labels, memoryLimit());
     },
   );
   return {
     registry,
-    onExchange: countExchanges(registry, program),
+    onExchange: registerApiRequestMetrics(registry, program),
     // The server has no seal keys.
-    watchSealRing: program === 'server' ? () => undefined : sealRingGauges(gauge, own),
+    watchSealKeyring: program === 'server' ? () => undefined : registerSealKeyringGauges(gauge, labels),
     async page() {
-      const [ours, theirs] = await Promise.all([registry.metrics(), sdk?.text()]);
-      const text = exemplar === undefined ? ours + (theirs ?? '') : joinOpenMetrics(ours, theirs ?? '');
+      const [droverText, sdkText] = await Promise.all([registry.metrics(), sdk?.text()]);
+      const text =
+        exemplar === undefined ? droverText + (sdkText ?? '') : joinOpenMetrics(droverText, sdkText ?? '');
       return { text, contentType: registry.contentType };
     },
   };
 }
 
-function countExchanges(registry: Registry, program: Counted): ProgramMetrics['onExchange'] {
+function registerApiRequestMetrics(
+  registry: Registry,
+  program: ComponentLabel,
+): ComponentMetrics['onExchange'] {
   const registers = [registry];
   const requests = new Counter({
     name: 'drover_api_requests_total',
@@ -137,29 +141,32 @@ function countExchanges(registry: Registry, program: Counted): ProgramMetrics['o
 }
 
 /** The gauges report no keys until the keyring is loaded. */
-function sealRingGauges(gauge: MakeGauge, own: { program: Counted }): ProgramMetrics['watchSealRing'] {
-  let read: (() => RingState) | undefined;
+function registerSealKeyringGauges(
+  gauge: RegisterGauge,
+  labels: { program: ComponentLabel },
+): ComponentMetrics['watchSealKeyring'] {
+  let read: (() => KeyringState) | undefined;
   gauge('drover_seal_keys', 'Number of keys in the seal keyring; 0 until it is loaded.', function () {
-    this.set(own, read?.().keys ?? 0);
+    this.set(labels, read?.().keys ?? 0);
   });
   gauge(
     'drover_seal_newest_key_timestamp_seconds',
     'Creation time of the newest seal key; absent until the keyring is loaded.',
     function () {
-      if (read !== undefined) this.set(own, read().newestAt / 1000);
+      if (read !== undefined) this.set(labels, read().newestAt / 1000);
     },
   );
   gauge(
     'drover_seal_last_read_timestamp_seconds',
     'Time of the last successful read of the seal keyring; absent until the first one.',
     function () {
-      if (read !== undefined) this.set(own, read().readAt / 1000);
+      if (read !== undefined) this.set(labels, read().readAt / 1000);
     },
   );
-  return (ring, madeAt) => {
+  return (keyring, createdAt) => {
     read = () => {
-      const keys = ring.current();
-      return { keys: keys.length, newestAt: madeAt(keys[0]).getTime(), readAt: ring.knownAt() };
+      const keys = keyring.current();
+      return { keys: keys.length, newestAt: createdAt(keys[0]).getTime(), readAt: keyring.loadedAt() };
     };
   };
 }

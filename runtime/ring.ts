@@ -1,19 +1,19 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Retry interval for the initial load, in milliseconds. */
-const FIRST_READING_MS = 1_000;
+const INITIAL_LOAD_RETRY_MS = 1_000;
 
 /** A keyring, or a similar value, that is reloaded periodically so that it can change without a restart. */
-export interface Ring<T> {
+export interface ReloadingKeyring<T> {
   /** The most recently loaded value. */
   current(): T;
   /** The time of the last successful load, in Unix milliseconds. */
-  knownAt(): number;
+  loadedAt(): number;
   /**
    * Reloads the value unless it was just reloaded. If the reload fails, `onFault` is called and this resolves to the
    * previous value, which stays in use.
    */
-  again(): Promise<T>;
+  reload(): Promise<T>;
   /** Stops reloading. */
   close(): void;
 }
@@ -28,54 +28,54 @@ export interface Ring<T> {
  *   it succeeds
  * @throws the error of the initial load, if `onWait` is not set
  */
-export async function openRing<T>(options: {
+export async function openReloadingKeyring<T>(options: {
   read: () => Promise<T>;
   maxAgeMs?: number;
   minAgeMs?: number;
   now?: () => number;
   onWait?: (error: unknown) => void;
   onFault: (error: unknown) => void;
-}): Promise<Ring<T>> {
+}): Promise<ReloadingKeyring<T>> {
   const { read, maxAgeMs = 30_000, minAgeMs = 1_000, now = Date.now, onWait, onFault } = options;
-  let known: T = await (onWait === undefined ? read() : readAtLast(read, onWait));
-  let knownAt = now();
-  let readAt = knownAt;
-  let reading: Promise<T> | undefined;
+  let value: T = await (onWait === undefined ? read() : readUntilSuccess(read, onWait));
+  let loadedAt = now();
+  let readAt = loadedAt;
+  let pending: Promise<T> | undefined;
 
-  const readAnew = (): Promise<T> =>
-    (reading ??= read()
+  const reload = (): Promise<T> =>
+    (pending ??= read()
       .then((found): T => {
-        knownAt = now();
-        return (known = found);
+        loadedAt = now();
+        return (value = found);
       })
       .catch((error: unknown) => {
         onFault(error);
-        return known;
+        return value;
       })
       .finally(() => {
         readAt = now();
-        reading = undefined;
+        pending = undefined;
       }));
 
-  const timer = setInterval(() => void readAnew(), maxAgeMs);
+  const timer = setInterval(() => void reload(), maxAgeMs);
   timer.unref();
   return {
-    current: () => known,
-    knownAt: () => knownAt,
-    again: () => (reading === undefined && now() - readAt < minAgeMs ? Promise.resolve(known) : readAnew()),
+    current: () => value,
+    loadedAt: () => loadedAt,
+    reload: () => (pending === undefined && now() - readAt < minAgeMs ? Promise.resolve(value) : reload()),
     close: () => {
       clearInterval(timer);
     },
   };
 }
 
-async function readAtLast<T>(read: () => Promise<T>, onWait: (error: unknown) => void): Promise<T> {
+async function readUntilSuccess<T>(read: () => Promise<T>, onWait: (error: unknown) => void): Promise<T> {
   for (;;) {
     try {
       return await read();
     } catch (error) {
       onWait(error);
     }
-    await sleep(FIRST_READING_MS);
+    await sleep(INITIAL_LOAD_RETRY_MS);
   }
 }

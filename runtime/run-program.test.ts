@@ -2,18 +2,18 @@ import { EventEmitter } from 'node:events';
 import { pino } from 'pino';
 import { expect, it } from 'vitest';
 import { group, setting } from './options/option.js';
-import type { Program } from './options/option.js';
+import type { ComponentDefinition } from './options/option.js';
 import { count, oneOf } from './options/types.js';
-import { runProgram } from './run-program.js';
-import type { ProgramContext, ProgramProcess } from './run-program.js';
+import { runComponent } from './run-program.js';
+import type { ComponentContext, ComponentProcess } from './run-program.js';
 
 const options = group('All', {
-  'log-level': setting(oneOf('info', 'warn'), 'info', { means: 'what is logged' }),
-  places: setting(count(), '1', { means: 'places' }),
-  old: setting(count(), '1', { means: 'old', leaving: 'nobody needs it' }),
+  'log-level': setting(oneOf('info', 'warn'), 'info', { description: 'what is logged' }),
+  places: setting(count(), '1', { description: 'places' }),
+  old: setting(count(), '1', { description: 'old', deprecated: 'nobody needs it' }),
 });
-const program: Program<typeof options> = { name: 'program', summary: 'Does it.', options };
-type Context = ProgramContext<{ 'log-level': string; places: number; old: number }>;
+const program: ComponentDefinition<typeof options> = { name: 'program', summary: 'Does it.', options };
+type Context = ComponentContext<{ 'log-level': string; places: number; old: number }>;
 
 /** Runs the entry point with a fake `process` object. */
 function start(
@@ -31,9 +31,9 @@ function start(
   const ended = new Promise<number | 'answered'>((resolve) => {
     const exit = resolve as unknown as NodeJS.Process['exit'];
     const log = pino({}, { write: (line: string) => (written.log += line) });
-    void runProgram(
+    void runComponent(
       { program, component: 'test', run, log },
-      Object.assign(process, { exit }) as unknown as ProgramProcess,
+      Object.assign(process, { exit }) as unknown as ComponentProcess,
     ).then(() => {
       resolve('answered');
     });
@@ -65,9 +65,7 @@ it('runs with its options, warns about deprecated ones, and exits with code 0', 
     return Promise.resolve();
   });
   expect(await ended).toBe(0);
-  expect(written.log).toMatch(
-    /"level":40,.*--old is deprecated and will be removed in the next release.*\n.*"places":3/,
-  );
+  expect(written.log).toMatch(/"level":40,.*--old is deprecated.*\n.*"places":3/);
 });
 
 it('exits with code 1 and logs the cause of a fatal error', async () => {

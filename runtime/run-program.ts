@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { errorMessage } from '../api/core/errors.js';
 import { createLog } from './log.js';
-import type { Option, OptionTable, OptionValues, Program } from './options/option.js';
+import type { Option, OptionTable, OptionValues, ComponentDefinition } from './options/option.js';
 import { readOptions } from './options/read-options.js';
 import { openTracing } from './tracing/open-tracing.js';
 import { traceFields } from './tracing/trace-fields.js';
@@ -10,7 +10,7 @@ import type { Tracing } from './tracing/tracing.js';
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 
 /** The context passed to a component's `run` function. */
-export interface ProgramContext<V> {
+export interface ComponentContext<V> {
   config: V;
   log: Logger;
   /** Configured by the standard `OTEL_*` variables. */
@@ -24,7 +24,7 @@ export interface ProgramContext<V> {
 }
 
 /** The parts of `process` that a component uses. */
-export type ProgramProcess = Pick<NodeJS.Process, 'argv' | 'env' | 'exit' | 'off' | 'once'> & {
+export type ComponentProcess = Pick<NodeJS.Process, 'argv' | 'env' | 'exit' | 'off' | 'once'> & {
   stdout: { write(text: string): unknown };
   stderr: { write(text: string): unknown };
 };
@@ -37,15 +37,15 @@ export type ProgramProcess = Pick<NodeJS.Process, 'argv' | 'env' | 'exit' | 'off
  * @param options.component the component's name in the log
  * @param options.run runs until shutdown
  */
-export async function runProgram<O extends OptionTable & { 'log-level': Option<string> }>(
+export async function runComponent<O extends OptionTable & { 'log-level': Option<string> }>(
   options: {
-    program: Program<O>;
+    program: ComponentDefinition<O>;
     component: string;
-    run: (context: ProgramContext<OptionValues<O>>) => Promise<void>;
+    run: (context: ComponentContext<OptionValues<O>>) => Promise<void>;
     /** Default: a logger at the level of the `log-level` option. */
     log?: Logger;
   },
-  process: ProgramProcess = globalThis.process,
+  process: ComponentProcess = globalThis.process,
 ): Promise<void> {
   const { program, component, run } = options;
   const read = readOptions(program, process.argv.slice(2), process.env);
@@ -54,7 +54,7 @@ export async function runProgram<O extends OptionTable & { 'log-level': Option<s
       process.stdout.write(read.text);
       return;
     case 'invalid':
-      return refuse(process, read.problems);
+      return exitWithUsageError(process, read.problems);
     case 'values':
       break;
   }
@@ -64,11 +64,11 @@ export async function runProgram<O extends OptionTable & { 'log-level': Option<s
   const traces = await openTracing({
     program: `drover-${component}`,
     env: process.env,
-    onTrouble: (message) => {
+    onExportError: (message) => {
       log.warn({ message }, 'cannot export trace spans; runs are not affected');
     },
   });
-  if (traces.kind === 'invalid') return refuse(process, traces.problems);
+  if (traces.kind === 'invalid') return exitWithUsageError(process, traces.problems);
   const { tracing } = traces;
   const log: Logger =
     options.log ??
@@ -90,18 +90,18 @@ export async function runProgram<O extends OptionTable & { 'log-level': Option<s
   process.exit(code);
 }
 
-function refuse(process: ProgramProcess, problems: readonly string[]): never {
+function exitWithUsageError(process: ComponentProcess, problems: readonly string[]): never {
   process.stderr.write(`${problems.join('\n')}\ntry --help\n`);
   return process.exit(2);
 }
 
-function listenForStop(process: ProgramProcess, onStop: (signal: string) => void): () => Promise<void> {
-  const endAtOnce = (): void => process.exit(0);
-  for (const signal of SIGNALS) process.once(signal, endAtOnce);
+function listenForStop(process: ComponentProcess, onStop: (signal: string) => void): () => Promise<void> {
+  const exitImmediately = (): void => process.exit(0);
+  for (const signal of SIGNALS) process.once(signal, exitImmediately);
   return () =>
     new Promise((resolve) => {
       for (const signal of SIGNALS) {
-        process.off(signal, endAtOnce);
+        process.off(signal, exitImmediately);
         process.once(signal, () => {
           onStop(signal);
           resolve();

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { runWorker } from './run-worker.js';
 
-const times = { lookMs: 5, endMs: 20 };
+const times = { pollMs: 5, shutdownMs: 20 };
 const never = (): Promise<void> => new Promise(() => undefined);
 
 describe('a worker', () => {
@@ -24,8 +24,8 @@ describe('a worker', () => {
 
   it('that has failed has time to exit with its own error', async () => {
     const run = () => new Promise<void>((_, reject) => setTimeout(reject, 10, new Error('its own')));
-    await expect(runWorker({ run, getState: () => 'FAILED' }, { lookMs: 5, endMs: 2000 })).rejects.toThrow(
-      'its own',
-    );
+    await expect(
+      runWorker({ run, getState: () => 'FAILED' }, { pollMs: 5, shutdownMs: 2000 }),
+    ).rejects.toThrow('its own');
   });
 });

@@ -4,9 +4,9 @@ import type { Worker } from '@temporalio/worker';
 /** Timings of {@link runWorker}, in milliseconds. */
 export interface RunWorkerTimes {
   /** Interval between checks for a failed worker (default 1 s). */
-  lookMs?: number;
+  pollMs?: number;
   /** How long a failed worker may take to shut down (default 5 s). */
-  endMs?: number;
+  shutdownMs?: number;
 }
 
 /**
@@ -18,13 +18,16 @@ export interface RunWorkerTimes {
  */
 export async function runWorker(
   worker: Pick<Worker, 'run' | 'getState'>,
-  { lookMs = 1000, endMs = 5000 }: RunWorkerTimes = {},
+  { pollMs = 1000, shutdownMs = 5000 }: RunWorkerTimes = {},
 ): Promise<void> {
-  const over = new AbortController();
+  const finished = new AbortController();
   try {
-    await Promise.race([worker.run(), failure(worker, { lookMs, endMs }, over.signal)]);
+    await Promise.race([
+      worker.run(),
+      rejectIfStuckAfterFailure(worker, { pollMs, shutdownMs }, finished.signal),
+    ]);
   } finally {
-    over.abort();
+    finished.abort();
   }
 }
 
@@ -40,16 +43,16 @@ export async function runWorkers(
   await Promise.all(workers.map((worker) => runWorker(worker, times)));
 }
 
-async function failure(
+async function rejectIfStuckAfterFailure(
   worker: Pick<Worker, 'getState'>,
-  { lookMs, endMs }: Required<RunWorkerTimes>,
-  over: AbortSignal,
+  { pollMs, shutdownMs }: Required<RunWorkerTimes>,
+  finished: AbortSignal,
 ): Promise<void> {
   try {
-    while (worker.getState() !== 'FAILED') await sleep(lookMs, undefined, { signal: over });
-    await sleep(endMs, undefined, { signal: over });
+    while (worker.getState() !== 'FAILED') await sleep(pollMs, undefined, { signal: finished });
+    await sleep(shutdownMs, undefined, { signal: finished });
   } catch (error) {
-    if (over.aborted) return;
+    if (finished.aborted) return;
     throw error;
   }
   throw new Error(

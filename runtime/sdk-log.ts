@@ -7,7 +7,10 @@ import type { Logger } from 'pino';
  *
  * @param getLogFields derives extra fields from the workflow ID in a line
  */
-export function sdkLog(log: Logger, about: (workflowId: string) => object = () => ({})): DefaultLogger {
+export function createSdkLogger(
+  log: Logger,
+  getLogFields: (workflowId: string) => object = () => ({}),
+): DefaultLogger {
   const levels: Record<LogLevel, 'trace' | 'debug' | 'info' | 'warn' | 'error'> = {
     TRACE: 'trace',
     DEBUG: 'debug',
@@ -17,6 +20,6 @@ export function sdkLog(log: Logger, about: (workflowId: string) => object = () =
   };
   return new DefaultLogger('INFO', ({ level, message, meta }) => {
     const { workflowId } = meta ?? {};
-    log[levels[level]]({ ...(typeof workflowId === 'string' && about(workflowId)), ...meta }, message);
+    log[levels[level]]({ ...(typeof workflowId === 'string' && getLogFields(workflowId)), ...meta }, message);
   });
 }

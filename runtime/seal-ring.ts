@@ -1,8 +1,8 @@
 import type { Logger } from 'pino';
 import { errorMessage } from '../api/core/errors.js';
-import { readEntries } from './entries-file.js';
-import { openRing } from './ring.js';
-import type { Ring } from './ring.js';
+import { readEntriesFile } from './entries-file.js';
+import { openReloadingKeyring } from './ring.js';
+import type { ReloadingKeyring } from './ring.js';
 
 /**
  * Opens the seal keyring from a file or from the installation's Secret, and waits until it can be read. Without it, a
@@ -12,16 +12,16 @@ import type { Ring } from './ring.js';
  * @param options.parse converts the entries to keys, and throws if they are invalid
  * @param options.onWait called with the reason while waiting
  */
-export function openSealRing<T>(options: {
+export function openSealKeyring<T>(options: {
   file: string | undefined;
   secret: () => Promise<Record<string, string>>;
   parse: (entries: Record<string, string>) => T;
   log: Logger;
   onWait: (problem: string) => void;
-}): Promise<Ring<T>> {
+}): Promise<ReloadingKeyring<T>> {
   const { file, secret, parse, log, onWait } = options;
-  return openRing({
-    read: async () => parse(await (file === undefined ? secret() : readEntries(file))),
+  return openReloadingKeyring({
+    read: async () => parse(await (file === undefined ? secret() : readEntriesFile(file))),
     onWait: (error) => {
       log.warn({ err: error }, 'cannot read the seal keys; retrying');
       onWait(`seal keys: ${errorMessage(error)}`);

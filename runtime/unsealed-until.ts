@@ -9,8 +9,8 @@ const MAX_MS = 24 * 3_600_000;
  */
 export function readUnsealedUntil(text: string, now = new Date()): Date | { problem: string } {
   const until = new Date(text);
-  const isMoment = /^\d{4}-\d\d-\d\dT/.test(text) && !Number.isNaN(until.getTime());
-  if (!isMoment) return { problem: `must be a timestamp such as ${now.toISOString().slice(0, 16)}:00Z` };
+  const isTimestamp = /^\d{4}-\d\d-\d\dT/.test(text) && !Number.isNaN(until.getTime());
+  if (!isTimestamp) return { problem: `must be a timestamp such as ${now.toISOString().slice(0, 16)}:00Z` };
   if (until.getTime() - now.getTime() > MAX_MS) return { problem: 'is more than 24 hours ahead' };
   return until;
 }

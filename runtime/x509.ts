@@ -33,14 +33,14 @@ const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const MAX_SKEW_MS = 60 * 60 * 1000;
 
 /** Returns a validity period that starts now, backdated slightly to allow for clock skew. */
-export function validFor(now: Date, lifeMs: number): Validity {
-  const skew = Math.min(MAX_SKEW_MS, lifeMs / 10);
-  return { notBefore: new Date(now.getTime() - skew), notAfter: new Date(now.getTime() + lifeMs) };
+export function validFor(now: Date, lifetimeMs: number): Validity {
+  const skew = Math.min(MAX_SKEW_MS, lifetimeMs / 10);
+  return { notBefore: new Date(now.getTime() - skew), notAfter: new Date(now.getTime() + lifetimeMs) };
 }
 
 /** Creates a CA that can sign leaf certificates but not other CAs. */
-export async function makeAuthority(commonName: string, validity: Validity): Promise<KeyPair> {
-  const keys = await makeKeys();
+export async function createCertificateAuthority(commonName: string, validity: Validity): Promise<KeyPair> {
+  const keys = await generateKeys();
   const cert = await x509.X509CertificateGenerator.createSelfSigned({
     serialNumber: serialNumber(),
     name: [{ CN: [commonName] }],
@@ -57,10 +57,10 @@ export async function makeAuthority(commonName: string, validity: Validity): Pro
 }
 
 /** Issues a certificate for a new key. */
-export async function issueCertificate(authority: KeyPair, request: CertificateRequest): Promise<KeyPair> {
+export async function issueCertificate(ca: KeyPair, request: CertificateRequest): Promise<KeyPair> {
   const { commonName, organizations = [], hosts = [], usage, validity } = request;
-  const issuer = new x509.X509Certificate(authority.cert);
-  const keys = await makeKeys();
+  const issuer = new x509.X509Certificate(ca.cert);
+  const keys = await generateKeys();
   const cert = await x509.X509CertificateGenerator.create({
     serialNumber: serialNumber(),
     subject: [{ CN: [commonName] }, ...organizations.map((name) => ({ O: [name] }))],
@@ -69,7 +69,7 @@ export async function issueCertificate(authority: KeyPair, request: CertificateR
     notAfter: validity.notAfter < issuer.notAfter ? validity.notAfter : issuer.notAfter,
     signingAlgorithm: ALGORITHM,
     publicKey: keys.publicKey,
-    signingKey: await readPrivateKey(authority.key),
+    signingKey: await readPrivateKey(ca.key),
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
@@ -83,8 +83,8 @@ export async function issueCertificate(authority: KeyPair, request: CertificateR
   return { cert: pemOf(cert), key: await privatePem(keys) };
 }
 
-export async function makeSigningKeys(): Promise<{ privateKey: string; publicKey: string }> {
-  const keys = await makeKeys();
+export async function generateSigningKeyPair(): Promise<{ privateKey: string; publicKey: string }> {
+  const keys = await generateKeys();
   const spki = await webcrypto.subtle.exportKey('spki', keys.publicKey);
   return {
     privateKey: await privatePem(keys),
@@ -92,7 +92,7 @@ export async function makeSigningKeys(): Promise<{ privateKey: string; publicKey
   };
 }
 
-const makeKeys = (): Promise<webcrypto.CryptoKeyPair> =>
+const generateKeys = (): Promise<webcrypto.CryptoKeyPair> =>
   webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
 
 const alternativeName = (value: string): { type: 'dns' | 'ip'; value: string } => ({

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { packageRoot } from '../runtime/package-root.js';
 import { buildBundle } from '../worker/bundle.js';
 import { bundlePrograms } from './bundle/programs.js';
-import { noticesOf } from './layout/notices.js';
+import { renderThirdPartyNotices } from './layout/notices.js';
 import { shippedPackages } from './layout/shipped.js';
 
 const kib = (bytes: number): string => `${(bytes / 1024).toFixed(0)} KiB`;
@@ -18,7 +18,7 @@ for (const encrypted of [false, true]) {
 for (const { name, bytes } of await bundlePrograms(dist)) console.log(`program ${name}: ${kib(bytes)}`);
 writeFileSync(
   join(dist, 'THIRD-PARTY-NOTICES.txt'),
-  noticesOf(packageRoot(), shippedPackages(packageRoot()).all),
+  renderThirdPartyNotices(packageRoot(), shippedPackages(packageRoot()).all),
 );
 // `drover` uses this file's modification time to decide whether to rebuild.
 const now = new Date();

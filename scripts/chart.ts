@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openHelm } from './chart/helm.js';
-import { keptRenders } from './chart/renders.js';
+import { renderCommittedFiles } from './chart/renders.js';
 
 const home = await mkdtemp(join(tmpdir(), 'drover-helm-'));
 try {
@@ -13,7 +13,7 @@ try {
       if (kind !== 'busy') console.error(`${subject}: ${message}`);
     },
   });
-  for (const [path, text] of await keptRenders(helm)) {
+  for (const [path, text] of await renderCommittedFiles(helm)) {
     await writeFile(path, text);
     console.log(`wrote ${path}`);
   }

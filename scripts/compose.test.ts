@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import { BRIDGE } from '../crd-bridge/config.js';
 import { readOptions } from '../runtime/options/read-options.js';
 import { WORKER } from '../worker/config.js';
-import { PROGRAMS } from './bundle/programs.js';
+import { PROGRAM_ENTRIES } from './bundle/programs.js';
 
 interface Service {
   image: string;
@@ -79,7 +79,7 @@ test('the bridge and the worker accept their environment variables', () => {
 test('the commands point to files that the build produces', () => {
   for (const name of ['bridge', 'worker']) {
     const [program = ''] = services[name]?.command ?? [];
-    expect(Object.keys(PROGRAMS).map((file) => `dist/programs/${file}.js`)).toContain(program);
+    expect(Object.keys(PROGRAM_ENTRIES).map((file) => `dist/programs/${file}.js`)).toContain(program);
   }
 });
 

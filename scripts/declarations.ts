@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { packageRoot } from '../runtime/package-root.js';
-import { LIBRARIES } from './bundle/programs.js';
+import { LIBRARY_ENTRIES } from './bundle/programs.js';
 import { requireDependencies } from './layout/packages.js';
 
 const root = packageRoot();
@@ -29,7 +29,7 @@ function keep(module: string): void {
     else packages.add(specifier);
   }
 }
-for (const entry of Object.values(LIBRARIES)) keep(join(folder, entry));
+for (const entry of Object.values(LIBRARY_ENTRIES)) keep(join(folder, entry));
 requireDependencies(root, [...packages], 'the exported types');
 for (const entry of readdirSync(folder, { withFileTypes: true, recursive: true })) {
   const file = join(entry.parentPath, entry.name);

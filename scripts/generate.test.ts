@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { generatedFiles } from './generate.js';
+import { generateFiles } from './generate.js';
 import { IMAGE_COMPONENTS, RBAC_MANIFESTS } from './generate/components.js';
-import { repositoryFiles } from './rules/files.js';
+import { listRepositoryFiles } from './rules/files.js';
 import { KINDS } from '../api/kinds.js';
 import { kindSchema } from '../api/core/crd.js';
 import { structuralSchema } from '../api/core/structural.js';
@@ -65,7 +65,7 @@ describe.each(KINDS.map((row) => [row.kind, row] as const))('CRD of %s', (kind, 
 });
 
 describe('generated files', () => {
-  const files = generatedFiles();
+  const files = generateFiles();
 
   it('include the reference pages and CRDs that are small enough for kubectl apply [S1.1] [S1.7]', () => {
     expect([...files.keys()]).toEqual([
@@ -136,7 +136,7 @@ describe('the component reference', () => {
 
   it('lists every manifest that defines a role', () => {
     // The chart and the Kustomize bases are generated from the others, and plan-namespace.yaml is an example.
-    const manifests = repositoryFiles('deploy')
+    const manifests = listRepositoryFiles('deploy')
       .filter((path) => path.endsWith('.yaml') && !/^(chart|kustomize)\/|plan-namespace/.test(path))
       .map((path) => `deploy/${path}`)
       .filter((path) => /^kind: (Cluster)?Role$/m.test(readFileSync(path, 'utf8')));

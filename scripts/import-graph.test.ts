@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { faultsOf, foldersOf, readImports, readTables } from './import-graph.js';
+import { findImportViolations, listRuleFolders, readImports, readImportRules } from './import-graph.js';
 
 it('finds forbidden imports and import cycles', async () => {
   const imports = new Map([
@@ -9,15 +9,15 @@ it('finds forbidden imports and import cycles', async () => {
     ['api/plan/c.ts', ['api/core/b.ts']],
     ['kube/k.ts', ['api/core/a.ts', 'api/plan/c.ts']],
   ]);
-  expect(faultsOf(imports, await readTables(process.cwd()))).toEqual({
-    arrows: ['api/core/a.ts → api/plan/c.ts', 'kube/k.ts → api/plan/c.ts'],
+  expect(findImportViolations(imports, await readImportRules(process.cwd()))).toEqual({
+    forbidden: ['api/core/a.ts → api/plan/c.ts', 'kube/k.ts → api/plan/c.ts'],
     cycles: [['api/core/a.ts', 'api/core/b.ts', 'api/core/d.ts', 'api/plan/c.ts']],
   });
 });
 
 it('finds no violations in this repository', async () => {
-  const tables = await readTables(process.cwd());
-  const imports = readImports(process.cwd(), foldersOf(tables));
+  const tables = await readImportRules(process.cwd());
+  const imports = readImports(process.cwd(), listRuleFolders(tables));
   expect(imports.size).toBeGreaterThan(300);
-  expect(faultsOf(imports, tables)).toEqual({ arrows: [], cycles: [] });
+  expect(findImportViolations(imports, tables)).toEqual({ forbidden: [], cycles: [] });
 });

@@ -2,39 +2,39 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { childrenOf, isNode, parse } from './syntax.js';
+import { childNodesOf, isSyntaxNode, parseTypeScript } from './syntax.js';
 import type { SyntaxNode } from './syntax.js';
 
 /** Each file, by its path from the root, with the paths that it imports, including type imports. */
-export type Imports = ReadonlyMap<string, readonly string[]>;
+export type ImportGraph = ReadonlyMap<string, readonly string[]>;
 
 /** The exports of `import-boundaries.js`. */
-export interface Tables {
+export interface ImportRules {
   /** For each folder, the paths outside it that it may import. */
   ALLOWED_IMPORTS: Record<string, string[]>;
   /** Returns why a file may not import another, or undefined if it may. */
   explainForbiddenImport: (from: string, to: string) => string | undefined;
 }
 
-export interface Faults {
+export interface ImportViolations {
   /** The forbidden imports, as `from → to`. */
-  arrows: string[];
+  forbidden: string[];
   /** The files of each import cycle. */
   cycles: string[][];
 }
 
 /** Loads the same rules that the linter uses. */
-export async function readTables(root: string): Promise<Tables> {
-  return (await import(pathToFileURL(join(root, 'import-boundaries.js')).href)) as Tables;
+export async function readImportRules(root: string): Promise<ImportRules> {
+  return (await import(pathToFileURL(join(root, 'import-boundaries.js')).href)) as ImportRules;
 }
 
 /** Returns the top-level folders that the rules cover. */
-export const foldersOf = ({ ALLOWED_IMPORTS }: Tables): string[] => [
-  ...new Set(Object.keys(ALLOWED_IMPORTS).map((room) => room.split('/')[0] ?? '')),
+export const listRuleFolders = ({ ALLOWED_IMPORTS }: ImportRules): string[] => [
+  ...new Set(Object.keys(ALLOWED_IMPORTS).map((topFolder) => topFolder.split('/')[0] ?? '')),
 ];
 
 /** Reads the imports of all source files under these folders, excluding tests and test helpers. */
-export function readImports(root: string, folders: readonly string[]): Imports {
+export function readImports(root: string, folders: readonly string[]): ImportGraph {
   const files = folders.flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
       .map((path) => join(folder, path).split(sep).join('/'))
@@ -42,7 +42,7 @@ export function readImports(root: string, folders: readonly string[]): Imports {
   );
   return new Map(
     files.map((file) => {
-      const found = sourcesIn(parse(readFileSync(join(root, file), 'utf8')))
+      const found = findImportSpecifiers(parseTypeScript(readFileSync(join(root, file), 'utf8')))
         .filter((source) => source.startsWith('.'))
         .map((source) => normalize(join(dirname(file), source)).replace(/\.js$/, '.ts'));
       return [file, [...new Set(found)]];
@@ -51,10 +51,10 @@ export function readImports(root: string, folders: readonly string[]): Imports {
 }
 
 /** Finds forbidden imports and import cycles. */
-export function faultsOf(imports: Imports, tables: Tables): Faults {
+export function findImportViolations(imports: ImportGraph, rules: ImportRules): ImportViolations {
   return {
-    arrows: [...imports].flatMap(([file, found]) => arrowsOf(file, found, tables)),
-    cycles: cyclesOf(imports),
+    forbidden: [...imports].flatMap(([file, found]) => findForbiddenImports(file, found, rules)),
+    cycles: findCycles(imports),
   };
 }
 
@@ -62,23 +62,23 @@ export function faultsOf(imports: Imports, tables: Tables): Faults {
  * Returns the folder that a file is grouped under: its top-level folder plus one subfolder, or two in `client` and
  * `components`.
  */
-export function partOf(file: string): string {
-  const [room = '', ...rest] = file.split('/');
-  const depth = ['client', 'components'].includes(room) ? 2 : 1;
-  return [room, ...rest.slice(0, -1).slice(0, depth)].join('/');
+export function moduleFolderOf(file: string): string {
+  const [topFolder = '', ...rest] = file.split('/');
+  const depth = ['client', 'components'].includes(topFolder) ? 2 : 1;
+  return [topFolder, ...rest.slice(0, -1).slice(0, depth)].join('/');
 }
 
 /** Collects the specifiers of `import`, `export … from` and `import()`, including type imports. */
-function sourcesIn(node: SyntaxNode): string[] {
-  const own = isNode(node.source) && typeof node.source.value === 'string' ? [node.source.value] : [];
-  return [...own, ...childrenOf(node).flatMap(sourcesIn)];
+function findImportSpecifiers(node: SyntaxNode): string[] {
+  const own = isSyntaxNode(node.source) && typeof node.source.value === 'string' ? [node.source.value] : [];
+  return [...own, ...childNodesOf(node).flatMap(findImportSpecifiers)];
 }
 
-const arrowsOf = (file: string, found: readonly string[], tables: Tables): string[] =>
-  found.filter((to) => tables.explainForbiddenImport(file, to) !== undefined).map((to) => `${file} → ${to}`);
+const findForbiddenImports = (file: string, found: readonly string[], rules: ImportRules): string[] =>
+  found.filter((to) => rules.explainForbiddenImport(file, to) !== undefined).map((to) => `${file} → ${to}`);
 
 /** Finds import cycles with Tarjan's algorithm: strongly connected components with more than one file. */
-function cyclesOf(imports: Imports): string[][] {
+function findCycles(imports: ImportGraph): string[][] {
   const order = new Map<string, number>();
   const lowest = new Map<string, number>();
   const open: string[] = [];
@@ -95,8 +95,8 @@ function cyclesOf(imports: Imports): string[][] {
     }
     lowest.set(file, low);
     if (low === place) {
-      const circle = open.splice(open.indexOf(file));
-      if (circle.length > 1) cycles.push(circle.sort());
+      const cycle = open.splice(open.indexOf(file));
+      if (cycle.length > 1) cycles.push(cycle.sort());
     }
     return low;
   };

@@ -5,7 +5,7 @@
  */
 import { parseArgs } from 'node:util';
 import { packageRoot } from '../runtime/package-root.js';
-import { layOut } from './layout/programs.js';
+import { layOutDistribution } from './layout/programs.js';
 
 /** Maps the architecture names of image builders to those of Node. */
 const ARCHITECTURES: Readonly<Record<string, 'x64' | 'arm64'>> = { amd64: 'x64', arm64: 'arm64' };
@@ -18,7 +18,7 @@ if (arch === undefined || values.to === undefined) {
   );
   process.exit(2);
 }
-const packages = await layOut({
+const packages = await layOutDistribution({
   root: packageRoot(),
   to: values.to,
   platform: { os: 'linux', arch },

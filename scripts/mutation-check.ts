@@ -6,21 +6,21 @@ import { execFileSync, spawn } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { Guard, Mutation } from './mutations/mutation.js';
-import { OF_COMPATIBILITY } from './mutations/compatibility.js';
-import { OF_MIGRATION } from './mutations/migration.js';
-import { OF_PLACEMENT } from './mutations/placement.js';
-import { OF_PLAN } from './mutations/plan.js';
-import { OF_TASK_FLOW } from './mutations/task-flow.js';
-import { OF_TERRAFORM } from './mutations/terraform.js';
+import type { MutationGuard, Mutation } from './mutations/mutation.js';
+import { COMPATIBILITY_MUTATIONS } from './mutations/compatibility.js';
+import { MIGRATION_MUTATIONS } from './mutations/migration.js';
+import { PLACEMENT_MUTATIONS } from './mutations/placement.js';
+import { PLAN_MUTATIONS } from './mutations/plan.js';
+import { TASK_FLOW_MUTATIONS } from './mutations/task-flow.js';
+import { TERRAFORM_MUTATIONS } from './mutations/terraform.js';
 
 const MUTATIONS = [
-  ...OF_PLAN,
-  ...OF_TERRAFORM,
-  ...OF_TASK_FLOW,
-  ...OF_PLACEMENT,
-  ...OF_MIGRATION,
-  ...OF_COMPATIBILITY,
+  ...PLAN_MUTATIONS,
+  ...TERRAFORM_MUTATIONS,
+  ...TASK_FLOW_MUTATIONS,
+  ...PLACEMENT_MUTATIONS,
+  ...MIGRATION_MUTATIONS,
+  ...COMPATIBILITY_MUTATIONS,
 ];
 
 /** Copies all tracked files, and untracked files that are not ignored, to a temporary directory. */
@@ -80,13 +80,13 @@ async function build(root: string): Promise<void> {
     throw new Error('bundling failed');
 }
 
-async function notices(root: string, guard: Guard): Promise<boolean> {
+async function detectsMutation(root: string, guard: MutationGuard): Promise<boolean> {
   switch (guard.kind) {
     case 'tests':
       return (await run(root, bin('vitest'), ['run', '--bail', '1', ...guard.files])) !== 0;
     case 'built':
       await build(root);
-      return notices(root, { kind: 'tests', files: guard.files });
+      return detectsMutation(root, { kind: 'tests', files: guard.files });
     case 'servers':
       await build(root);
       return (
@@ -123,11 +123,11 @@ try {
   for (const mutation of MUTATIONS.filter(({ name }) => wanted.length === 0 || wanted.includes(name))) {
     const restore = mutate(root, mutation);
     for (const guard of mutation.guards) {
-      const who = guard.kind === 'faults' ? `faults ${guard.args.join(' ')}` : guard.files.join(', ');
-      console.log(`\n── ${mutation.name}: ${mutation.breaks}; checked by ${who}`);
-      const noticed = await notices(root, guard);
-      if (!noticed) survived += 1;
-      lines.push(`${noticed ? 'detected    ' : 'SURVIVED    '} ${mutation.name.padEnd(14)} by ${who}`);
+      const guardName = guard.kind === 'faults' ? `faults ${guard.args.join(' ')}` : guard.files.join(', ');
+      console.log(`\n── ${mutation.name}: ${mutation.breaks}; checked by ${guardName}`);
+      const detected = await detectsMutation(root, guard);
+      if (!detected) survived += 1;
+      lines.push(`${detected ? 'detected    ' : 'SURVIVED    '} ${mutation.name.padEnd(14)} by ${guardName}`);
     }
     restore();
   }

@@ -3,18 +3,18 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { BRIDGE } from '../crd-bridge/config.js';
-import { variablesOf } from '../runtime/options/option.js';
+import { environmentVariablesFor } from '../runtime/options/option.js';
 import type { OptionTable } from '../runtime/options/option.js';
 import { GATEWAY } from '../components/migration/gateway/config.js';
 import { HUB_AGENT } from '../components/migration/hub-agent/config.js';
 import { SERVER } from '../components/terraform/server/config.js';
 import { WORKER } from '../worker/config.js';
 import { anchorsOf } from './rules/citations.js';
-import { repositoryFiles } from './rules/files.js';
-import { fileOfLink, linksOf, prose } from './rules/links.js';
+import { listRepositoryFiles } from './rules/files.js';
+import { resolveLinkTarget, findLocalLinks, stripCodeBlocks } from './rules/links.js';
 
 const read = (path: string): string => readFileSync(path, 'utf8');
-const PAGES = repositoryFiles('.').filter(
+const PAGES = listRepositoryFiles('.').filter(
   (path) => path.endsWith('.md') && !/^test\/(compat\/releases|samples)\//.test(path),
 );
 const DEVELOPER_PAGES = PAGES.filter((page) => page.startsWith('docs/dev/'));
@@ -36,10 +36,10 @@ const OTHER_VARIABLES =
 describe('Markdown pages', () => {
   it('link to files and headings that exist', () => {
     const broken = PAGES.flatMap((page) =>
-      linksOf(read(page))
+      findLocalLinks(read(page))
         .filter((link) => {
           const [, anchor] = link.split('#');
-          const file = fileOfLink(page, link);
+          const file = resolveLinkTarget(page, link);
           if (!existsSync(file)) return true;
           return anchor !== undefined && file.endsWith('.md') && !anchorsOf(read(file)).has(anchor);
         })
@@ -61,9 +61,11 @@ describe('Markdown pages', () => {
 
   it('for developers name identifiers that are in the cited file', () => {
     const references = DEVELOPER_PAGES.flatMap((page) =>
-      [...prose(read(page)).matchAll(/`(\w+)(?:\(\))?`\s+(?:in|of|from)\s+\[?`([\w./-]+\.[jt]s)`/g)].map(
-        ([, name = '', path = '']) => ({ page, name, path }),
-      ),
+      [
+        ...stripCodeBlocks(read(page)).matchAll(
+          /`(\w+)(?:\(\))?`\s+(?:in|of|from)\s+\[?`([\w./-]+\.[jt]s)`/g,
+        ),
+      ].map(([, name = '', path = '']) => ({ page, name, path })),
     );
     expect(references.length).toBeGreaterThan(5);
     expect(
@@ -75,9 +77,12 @@ describe('Markdown pages', () => {
 
   it('for developers name repository paths that exist', () => {
     // Only tracked folders count, which excludes dist/ and .drover/.
-    const folders = new Set(repositoryFiles('.').map((path) => path.split('/')[0]));
+    const folders = new Set(listRepositoryFiles('.').map((path) => path.split('/')[0]));
     const references = DEVELOPER_PAGES.flatMap((page) =>
-      [...prose(read(page)).matchAll(/`([\w.-]+\/[\w./-]*)`/g)].map(([, path = '']) => ({ page, path })),
+      [...stripCodeBlocks(read(page)).matchAll(/`([\w.-]+\/[\w./-]*)`/g)].map(([, path = '']) => ({
+        page,
+        path,
+      })),
     ).filter(({ path }) => folders.has(path.split('/')[0]));
     expect(references.length).toBeGreaterThan(30);
     expect(references.filter(({ path }) => !existsSync(path) && !OPTIONAL_PATHS.includes(path))).toEqual([]);
@@ -94,7 +99,7 @@ describe('Markdown pages', () => {
   it('name DROVER_ variables that exist', () => {
     const known = [BRIDGE, WORKER, SERVER, HUB_AGENT, GATEWAY].flatMap(
       ({ options }: { options: OptionTable }) =>
-        Object.entries(options).flatMap(([name, option]) => variablesOf(name, option)),
+        Object.entries(options).flatMap(([name, option]) => environmentVariablesFor(name, option)),
     );
     const unknown = [...PAGES, ...DEPLOYED].flatMap((page) =>
       [...read(page).matchAll(/DROVER_[A-Z_]*[A-Z]/g)]

@@ -13,13 +13,13 @@ import { parseArgs } from 'node:util';
 import { packageRoot } from '../runtime/package-root.js';
 import { buildRelease } from './release/build.js';
 import { validateRepository } from './release/chart.js';
-import { TARGETS } from './release/command-line.js';
+import { RELEASE_TARGETS } from './release/command-line.js';
 import { openSigningKey, throwawayKey } from './release/minisign.js';
-import { problemsOf } from './release/state.js';
-import { readCommit, readTree } from './release/tree.js';
+import { findReleaseProblems } from './release/state.js';
+import { readCommit, readTreeState } from './release/tree.js';
 
 /** The placeholder URL in the krew manifest of a dry run. */
-const NOWHERE = 'https://drover.invalid';
+const PLACEHOLDER_URL = 'https://drover.invalid';
 const USAGE_ERROR = 2;
 
 const { values } = parseArgs({
@@ -35,14 +35,17 @@ const { values } = parseArgs({
 });
 const { dry, tag } = values;
 
-function refuse(message: string, code: number): never {
+function exitWithError(message: string, code: number): never {
   console.error(`error: ${message}`);
   process.exit(code);
 }
 
-const unknown = (values.only ?? []).find((name) => TARGETS.every((target) => target.name !== name));
+const unknown = (values.only ?? []).find((name) => RELEASE_TARGETS.every((target) => target.name !== name));
 if (unknown !== undefined)
-  refuse(`--only ${unknown}: must be one of ${TARGETS.map(({ name }) => name).join(', ')}`, USAGE_ERROR);
+  exitWithError(
+    `--only ${unknown}: must be one of ${RELEASE_TARGETS.map(({ name }) => name).join(', ')}`,
+    USAGE_ERROR,
+  );
 if (
   !dry &&
   (tag === undefined ||
@@ -50,21 +53,21 @@ if (
     values.homepage === undefined ||
     values.image === undefined)
 )
-  refuse(
+  exitWithError(
     'a release needs --tag, --url, --homepage and --image; "npm run release:dry" needs none',
     USAGE_ERROR,
   );
 const imageProblem = values.image === undefined ? undefined : validateRepository(values.image);
-if (imageProblem !== undefined) refuse(`--image ${imageProblem}`, USAGE_ERROR);
+if (imageProblem !== undefined) exitWithError(`--image ${imageProblem}`, USAGE_ERROR);
 const pem = process.env.DROVER_RELEASE_KEY;
-if (!dry && !pem) refuse('a release needs the signing key in DROVER_RELEASE_KEY', USAGE_ERROR);
+if (!dry && !pem) exitWithError('a release needs the signing key in DROVER_RELEASE_KEY', USAGE_ERROR);
 
 const root = packageRoot();
 const to = values.to === undefined ? undefined : resolve(values.to);
 // The manual's build uses paths relative to the working directory.
 process.chdir(root);
-const tree = await readTree(root, tag);
-const problems = problemsOf(tree);
+const tree = await readTreeState(root, tag);
+const problems = findReleaseProblems(tree);
 for (const problem of problems) console.error(`${dry ? 'before a release' : 'error'}: ${problem}`);
 if (!dry && problems.length > 0) process.exit(1);
 
@@ -74,12 +77,12 @@ const files = await buildRelease(folder, {
   root,
   version,
   ...(await readCommit(root)),
-  url: values.url ?? `${NOWHERE}/v${version}`,
-  homepage: values.homepage ?? NOWHERE,
+  url: values.url ?? `${PLACEHOLDER_URL}/v${version}`,
+  homepage: values.homepage ?? PLACEHOLDER_URL,
   image: values.image ?? 'drover',
   key: pem ? openSigningKey(pem) : throwawayKey(),
-  targets: TARGETS.filter(({ name }) => values.only?.includes(name) ?? true),
-  say: (step) => {
+  targets: RELEASE_TARGETS.filter(({ name }) => values.only?.includes(name) ?? true),
+  onStep: (step) => {
     console.error(`${step} …`);
   },
 });

@@ -2,13 +2,13 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { testsByRule } from './rules/rule-table.js';
-import { THREAT_MODEL_PAGE, threatsOf } from './rules/rules.js';
-import { testTitles } from './rules/titles.js';
+import { THREAT_MODEL_PAGE, parseThreats } from './rules/rules.js';
+import { readTestTitles } from './rules/titles.js';
 
 it('each row of the threat model links to one of its tests', { timeout: 60_000 }, () => {
   const page = readFileSync(THREAT_MODEL_PAGE, 'utf8');
-  const tests = testsByRule(testTitles('.'));
-  const ids = threatsOf(page).map(({ id }) => id);
+  const tests = testsByRule(readTestTitles('.'));
+  const ids = parseThreats(page).map(({ id }) => id);
   expect(ids.length).toBeGreaterThan(0);
   expect(ids).toEqual(ids.map((_, index) => `SEC${index + 1}`));
   for (const id of ids) {

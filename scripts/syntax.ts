@@ -7,14 +7,15 @@ export interface SyntaxNode {
 }
 
 /** Parses a TypeScript file. Throws on a syntax error. */
-export const parse = (code: string): SyntaxNode => parseAst(code, { lang: 'ts' }) as unknown as SyntaxNode;
+export const parseTypeScript = (code: string): SyntaxNode =>
+  parseAst(code, { lang: 'ts' }) as unknown as SyntaxNode;
 
 /** Returns the direct children of a node, in source order. */
-export const childrenOf = (node: SyntaxNode): SyntaxNode[] =>
+export const childNodesOf = (node: SyntaxNode): SyntaxNode[] =>
   Object.values(node).flatMap((value): SyntaxNode[] =>
-    Array.isArray(value) ? value.filter(isNode) : isNode(value) ? [value] : [],
+    Array.isArray(value) ? value.filter(isSyntaxNode) : isSyntaxNode(value) ? [value] : [],
   );
 
 /** Whether a property value of a node is itself a node. */
-export const isNode = (value: unknown): value is SyntaxNode =>
+export const isSyntaxNode = (value: unknown): value is SyntaxNode =>
   typeof value === 'object' && value !== null && typeof (value as { type?: unknown }).type === 'string';

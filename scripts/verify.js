@@ -19,14 +19,14 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { allSteps, FULL, hookFailuresOf, MINUTE, QUICK, results, stepsForChanges } from './verify/steps.js';
 
-const words = process.argv.slice(2);
-const takeFlag = (flag) => words.includes(flag) && words.splice(words.indexOf(flag), 1).length > 0;
+const argv = process.argv.slice(2);
+const takeFlag = (flag) => argv.includes(flag) && argv.splice(argv.indexOf(flag), 1).length > 0;
 const nightly = takeFlag('--nightly');
 const full = takeFlag('--full') || nightly;
 const STEPS = allSteps({ nightly });
 
 /** If more files than this fail, something is broken and a retry would only waste time. */
-const SECOND_TRIES = 6;
+const MAX_RETRIED_FILES = 6;
 
 /**
  * Runs one command and resolves to whether it succeeded within its timeout.
@@ -68,7 +68,7 @@ function run({ name, command: [program, ...args], limit, env = {} }, live) {
  * Reads a step's test report: the number of passed tests, and each failure with its file and the first line of its
  * error.
  */
-function outcome(name) {
+function readTestResults(name) {
   try {
     const hooks = readFileSync(hookFailuresOf(name), 'utf8')
       .split('\n')
@@ -78,18 +78,18 @@ function outcome(name) {
     const report = JSON.parse(readFileSync(join(results, `${name}.json`), 'utf8'));
     const failures = (report.testResults ?? []).flatMap((file) => {
       const failed = file.assertionResults.filter((result) => result.status === 'failed');
-      const ofHooks = hooks.filter((failure) => failure.file === file.name);
+      const hookFailures = hooks.filter((failure) => failure.file === file.name);
       // A file that cannot be loaded or set up has no failed test, but it still counts as a failure.
-      if (failed.length === 0 && ofHooks.length === 0)
+      if (failed.length === 0 && hookFailures.length === 0)
         return file.status === 'failed'
           ? [{ file: file.name, test: '(the file)', why: firstLine(file.message) }]
           : [];
-      const ofTests = failed.map((result) => ({
+      const testFailures = failed.map((result) => ({
         file: file.name,
         test: result.fullName,
         why: firstLine(result.failureMessages?.[0]),
       }));
-      return [...ofTests, ...ofHooks];
+      return [...testFailures, ...hookFailures];
     });
     return {
       passed: report.numPassedTests,
@@ -102,7 +102,7 @@ function outcome(name) {
 }
 
 const firstLine = (text) => (text ?? '').split('\n', 1)[0].slice(0, 300);
-const told = ({ file, test, why }) => `${relative(process.cwd(), file)} > ${test}\n       ${why}`;
+const formatFailure = ({ file, test, why }) => `${relative(process.cwd(), file)} > ${test}\n       ${why}`;
 
 /**
  * Runs one step and, if the step allows it, retries its failed files. Resolves to the counts and the lines to report.
@@ -115,18 +115,18 @@ async function verify(step, { live, strict }) {
       failed: ok ? 0 : 1,
       lines: ok || step.advice === undefined ? [] : [`${step.name}: ${step.advice}`],
     };
-  const first = outcome(step.name);
+  const first = readTestResults(step.name);
   // A runner that fails although every test passed (an unhandled error, say) is a failure.
   if (!ok && first.failed === 0) first.failed = 1;
   const files = [...new Set(first.failures.map(({ file }) => file))];
-  if (step.again === undefined || files.length === 0 || files.length > SECOND_TRIES)
-    return { ...first, lines: first.failures.map((failure) => `FAIL ${told(failure)}`) };
+  if (step.again === undefined || files.length === 0 || files.length > MAX_RETRIED_FILES)
+    return { ...first, lines: first.failures.map((failure) => `FAIL ${formatFailure(failure)}`) };
 
   const name = `${step.name}-again`;
   console.log(`\n── ${step.name}, second try of ${files.length} file${files.length === 1 ? '' : 's'}`);
   const again = { ...step, name, command: step.again(files), env: { ...step.env, DROVER_TEST_STACKS: '1' } };
   const againOk = await run(again, live);
-  const second = outcome(name);
+  const second = readTestResults(name);
   if (!againOk && second.failed === 0) second.failed = 1;
   const still = new Set(second.failures.map(({ test }) => test));
   const flaky = first.failures.filter(({ test }) => !still.has(test));
@@ -135,28 +135,28 @@ async function verify(step, { live, strict }) {
     passed: first.passed + (failed === 0 ? first.failed : 0),
     failed,
     lines: [
-      ...second.failures.map((failure) => `FAIL ${told(failure)}`),
-      ...flaky.map((failure) => `flaky: passed at the second try: ${told(failure)}`),
+      ...second.failures.map((failure) => `FAIL ${formatFailure(failure)}`),
+      ...flaky.map((failure) => `flaky: passed at the second try: ${formatFailure(failure)}`),
     ],
   };
 }
 
 const strict = takeFlag('--strict');
 const serial = takeFlag('--serial');
-const [first, commit = 'HEAD', ...rest] = words;
+const [first, commit = 'HEAD', ...rest] = argv;
 const isChanged = first === '--changed';
-const unknown = isChanged ? rest : words.filter((name) => !STEPS.some((step) => step.name === name));
+const unknown = isChanged ? rest : argv.filter((name) => !STEPS.some((step) => step.name === name));
 if (unknown.length > 0) {
   console.error(`no step "${unknown.join('", "')}"; steps are: ${STEPS.map((step) => step.name).join(', ')}`);
   process.exit(2);
 }
 
-const isWanted = ({ name, onlyByName }) => (words.length === 0 ? onlyByName !== true : words.includes(name));
+const isWanted = ({ name, onlyByName }) => (argv.length === 0 ? onlyByName !== true : argv.includes(name));
 // Steps that are named may be of either suite.
-const wholePlan = (full || words.length > 0 ? FULL : QUICK).map((lanes) =>
-  lanes
+const wholePlan = (full || argv.length > 0 ? FULL : QUICK).map((sequences) =>
+  sequences
     .map((names) => names.map((name) => STEPS.find((step) => step.name === name)).filter(isWanted))
-    .filter((lane) => lane.length > 0),
+    .filter((sequence) => sequence.length > 0),
 );
 const plan = isChanged ? [stepsForChanges(commit)] : wholePlan;
 const phases = serial ? plan.flat(2).map((step) => [[step]]) : plan;
@@ -164,8 +164,8 @@ const phases = serial ? plan.flat(2).map((step) => [[step]]) : plan;
 const total = { passed: 0, failed: 0 };
 const lines = [];
 const findings = [];
-async function runLane(lane, isAlone) {
-  for (const step of lane) {
+async function runSequence(sequence, isAlone) {
+  for (const step of sequence) {
     const live = isAlone || step.live === true;
     const begun = Date.now();
     if (live) console.log(`\n── ${step.name}`);
@@ -181,7 +181,8 @@ async function runLane(lane, isAlone) {
   }
 }
 const begun = Date.now();
-for (const lanes of phases) await Promise.all(lanes.map((lane) => runLane(lane, lanes.length === 1)));
+for (const sequences of phases)
+  await Promise.all(sequences.map((sequence) => runSequence(sequence, sequences.length === 1)));
 rmSync(results, { recursive: true, force: true });
 
 console.log(`\n${lines.join('\n')}\n`);

@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import type { TestProject } from 'vitest/node';
 import { bringUp } from './support/bring-up.js';
-import { makeRoot, removeLeftovers, removeRoot } from './support/leftovers.js';
+import { createTestRoot, removeLeftovers, removeTestRoot } from './support/leftovers.js';
 
 declare module 'vitest' {
   export interface ProvidedContext {
@@ -25,7 +25,7 @@ export default async function setup(project: TestProject): Promise<() => Promise
   };
   const left = await removeLeftovers();
   if (left > 0) log(`cleaned up the leftovers of ${left} earlier runs`);
-  const root = await makeRoot();
+  const root = await createTestRoot();
   const dataDir = process.env.DROVER_TEST_DATA_DIR;
   project.provide('stacks', { root, ...(dataDir !== undefined && { dataDir }) });
   if (dataDir === undefined) {
@@ -33,5 +33,5 @@ export default async function setup(project: TestProject): Promise<() => Promise
       if (kind !== 'busy') log(`${subject}: ${message}`);
     });
   }
-  return () => removeRoot(root);
+  return () => removeTestRoot(root);
 }

@@ -1,19 +1,19 @@
 /** An agent is a worker in a pool that only runs engines on its host. It needs no Kubernetes access (T2.5). */
 import { createDataConverter } from '../runtime/encryption/data-converter.js';
-import type { ProgramContext } from '../runtime/run-program.js';
+import type { ComponentContext } from '../runtime/run-program.js';
 import { runWorkers } from '../runtime/run-worker.js';
 import { connectToTemporal } from '../runtime/temporal/connect.js';
-import { commonOptions } from './common-options.js';
+import { buildCommonWorkerOptions } from './common-options.js';
 import type { WorkerConfig } from './config.js';
-import { createHostWorkers, keepSweeping, openIac } from './iac.js';
-import { serveProbes } from './probes.js';
+import { createHostWorkers, startHostSweeps, openIac } from './iac.js';
+import { serveWorkerProbes } from './probes.js';
 
 /** Serves a pool until shutdown. */
 export async function runAgent(
-  { config, log, stopped, tracing }: ProgramContext<WorkerConfig>,
+  { config, log, stopped, tracing }: ComponentContext<WorkerConfig>,
   pool: string,
 ): Promise<void> {
-  const probes = await serveProbes(config, { log, tracing });
+  const probes = await serveWorkerProbes(config, { log, tracing });
   const iac = await openIac(config, { log, env: process.env });
   const cluster = config['iac-cluster'];
   if (iac?.host === undefined || cluster === undefined)
@@ -26,9 +26,12 @@ export async function runAgent(
     },
   });
   const { connection, namespace } = await connectToTemporal();
-  const common = commonOptions(config, { connected: { connection, namespace, dataConverter }, tracing });
+  const common = buildCommonWorkerOptions(config, {
+    connected: { connection, namespace, dataConverter },
+    tracing,
+  });
   const workers = await createHostWorkers({ cluster, pool, iac: { deps, host }, common });
-  const endSweeping = keepSweeping({ deps, host });
+  const endSweeping = startHostSweeps({ deps, host });
   void stopped().then(() => {
     probes.notReady(['stopping']);
     for (const worker of workers) if (worker.getState() === 'RUNNING') worker.shutdown();

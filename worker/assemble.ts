@@ -4,24 +4,24 @@ import { createRecentReads } from '../activities/placement/recent-reads.js';
 import { createSharedReads } from '../activities/placement/shared-reads.js';
 import { createIdentityCheck } from '../activities/core/identity.js';
 import { createEgressPolicy, type EgressPolicy } from '../activities/core/egress.js';
-import { createNotes } from '../activities/plan/attempt/notes.js';
-import { ownPlaces } from '../activities/core/own-places.js';
-import { readPlace } from '../activities/core/places.js';
+import { createNoteSender } from '../activities/plan/attempt/notes.js';
+import { listOwnEndpoints } from '../activities/core/own-places.js';
+import { parseEndpoint } from '../activities/core/places.js';
 import { createActivities } from '../activities/index.js';
-import { createFirstRuns } from '../runtime/first-runs.js';
+import { createFirstRunIdResolver } from '../runtime/first-runs.js';
 import { ownNamespace } from '../kube/own-namespace.js';
 import { bundlePath } from '../runtime/bundle-path.js';
 import { isEncrypted } from '../runtime/encryption/data-converter.js';
 import { traceRequests } from '../runtime/tracing/requests.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import { workflowSinks } from '../runtime/tracing/workflows.js';
-import { buildOf, deploymentOptions } from './build.js';
-import type { Build } from './build.js';
+import { resolveWorkerBuild, deploymentOptions } from './build.js';
+import type { WorkerBuild } from './build.js';
 import { readBundle } from './bundle.js';
-import { commonOptions } from './common-options.js';
+import { buildCommonWorkerOptions } from './common-options.js';
 import type { WorkerConfig } from './config.js';
-import type { Connected } from './connect.js';
-import { createHostWorkers, keepSweeping, openIac } from './iac.js';
+import type { WorkerConnections } from './connect.js';
+import { createHostWorkers, startHostSweeps, openIac } from './iac.js';
 import { createWorkers } from './workers.js';
 
 /**
@@ -30,10 +30,10 @@ import { createWorkers } from './workers.js';
  * @param parts.ports all ports that this process listens on
  * @returns the workers, and `end`, which stops their background tasks
  */
-export async function assemble(
+export async function assembleWorkers(
   config: WorkerConfig,
-  parts: { connected: Connected; ports: readonly number[]; log: Logger; tracing: Tracing },
-): Promise<{ build: Build; workers: Worker[]; end: () => void }> {
+  parts: { connected: WorkerConnections; ports: readonly number[]; log: Logger; tracing: Tracing },
+): Promise<{ build: WorkerBuild; workers: Worker[]; end: () => void }> {
   const { connected, ports, log, tracing } = parts;
   const { cluster, client, dataConverter, kube, sealer } = connected;
   const { built, workflowBundle } = await readBundle({
@@ -41,7 +41,7 @@ export async function assemble(
     stackFrames: config['workflow-stack-frames'],
   });
   const deploymentName = config['deployment-name'];
-  const build = buildOf({
+  const build = resolveWorkerBuild({
     cluster,
     bundle: built,
     buildId: config['build-id'],
@@ -50,10 +50,10 @@ export async function assemble(
     pinsRuns: config['pin-runs'] || deploymentName !== undefined,
   });
   const iac = await openIac(config, { log, env: process.env });
-  const egress = egressOf(config, connected, ports);
+  const egress = buildEgressPolicy(config, connected, ports);
   const controllerIdentity = config['controller-identity'];
   const namespace = await ownNamespace(config.namespace);
-  const common = commonOptions(config, { connected, tracing });
+  const common = buildCommonWorkerOptions(config, { connected, tracing });
   const account = config['placement-service-account'];
   const workers = await createWorkers({
     cluster,
@@ -66,7 +66,7 @@ export async function assemble(
         sealer,
         controllerIdentity,
         traceRequest: traceRequests(tracing),
-        notes: createNotes(client),
+        notes: createNoteSender(client),
         acceptUnsealedUntil: config['accept-unsealed-until'],
       },
       {
@@ -78,7 +78,7 @@ export async function assemble(
           sealer,
           log,
           confirmIdentity: createIdentityCheck(),
-          firstRunOf: firstRunsIn(client),
+          firstRunOf: createFirstRunReader(client),
           share: createSharedReads(),
           recent: createRecentReads(),
           ramenNamespace: config['ramen-namespace'],
@@ -100,28 +100,32 @@ export async function assemble(
     slots: { actions: config['max-activities'], waits: config['max-waits'] },
   });
   if (iac?.host === undefined) return { build, workers, end: () => undefined };
-  const here = { deps: iac.deps, host: iac.host };
+  const hostIac = { deps: iac.deps, host: iac.host };
   // Host workers are unversioned, because a host does the same for every run.
-  const ofHost = await createHostWorkers({ cluster, pool: undefined, iac: here, common });
-  return { build, workers: [...workers, ...ofHost], end: keepSweeping(here) };
+  const hostWorkers = await createHostWorkers({ cluster, pool: undefined, iac: hostIac, common });
+  return { build, workers: [...workers, ...hostWorkers], end: startHostSweeps(hostIac) };
 }
 
-const firstRunsIn = (client: Connected['client']) =>
-  createFirstRuns({
+const createFirstRunReader = (client: WorkerConnections['client']) =>
+  createFirstRunIdResolver({
     async describe(workflowId, runId) {
       const { raw } = await client.workflow.getHandle(workflowId, runId).describe();
       return { firstRunId: raw.workflowExecutionInfo?.firstRunId ?? runId };
     },
   });
 
-function egressOf(config: WorkerConfig, connected: Connected, ports: readonly number[]): EgressPolicy {
-  const server = readPlace(config['iac-server-url'] ?? '');
+function buildEgressPolicy(
+  config: WorkerConfig,
+  connected: WorkerConnections,
+  ports: readonly number[],
+): EgressPolicy {
+  const server = parseEndpoint(config['iac-server-url'] ?? '');
   return createEgressPolicy({
     allowLoopback: config['egress-allow-loopback'],
     allow: config['egress-allow'],
     deny: config['egress-deny'],
     apiServers: [connected.kube.server],
-    never: ownPlaces({
+    never: listOwnEndpoints({
       temporal: connected.temporal,
       temporalUi: config['temporal-ui'],
       workerPorts: ports,

@@ -1,9 +1,9 @@
 /** Identifies the workers of this process among the builds that poll the same task queues. */
 import type { WorkerOptions } from '@temporalio/worker';
-import { buildName } from '../runtime/build-name.js';
+import { defaultBuildName } from '../runtime/build-name.js';
 import { packageVersion } from '../runtime/package-version.js';
 
-export interface Build {
+export interface WorkerBuild {
   /** The Temporal Worker Deployment, which contains all worker builds of one cluster. */
   deploymentName: string;
   buildId: string;
@@ -17,17 +17,17 @@ export interface Build {
  * @param options.cluster first eight characters of the kube-system namespace's UID
  * @param options.bundle the workflow code, which alone determines whether a run can be replayed
  */
-export function buildOf(options: {
+export function resolveWorkerBuild(options: {
   cluster: string;
   bundle: string;
   buildId?: string | undefined;
   deploymentName?: string | undefined;
   pinsRuns: boolean;
-}): Build {
+}): WorkerBuild {
   const { cluster, bundle, buildId, deploymentName, pinsRuns } = options;
   return {
     deploymentName: deploymentName ?? `drover-${cluster}`,
-    buildId: buildId ?? buildName(packageVersion(), bundle),
+    buildId: buildId ?? defaultBuildName(packageVersion(), bundle),
     pinsRuns,
   };
 }
@@ -37,7 +37,7 @@ export function deploymentOptions({
   deploymentName,
   buildId,
   pinsRuns,
-}: Build): Required<Pick<WorkerOptions, 'workerDeploymentOptions'>> {
+}: WorkerBuild): Required<Pick<WorkerOptions, 'workerDeploymentOptions'>> {
   const version = { deploymentName, buildId };
   return {
     workerDeploymentOptions: pinsRuns

@@ -1,31 +1,31 @@
 import type { WorkerOptions } from '@temporalio/worker';
-import { nameActivities } from '../runtime/activity-log.js';
+import { createActivityLogInterceptor } from '../runtime/activity-log.js';
 import { traceActivities } from '../runtime/tracing/temporal.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
-import { traceOf } from '../workflows/core/contract-trace.js';
-import { aboutActivity, failureOf } from '../workflows/plan/contract-about.js';
+import { readTraceHeader } from '../workflows/core/contract-trace.js';
+import { activityAttributes, activityFailureReason } from '../workflows/plan/contract-about.js';
 import type { WorkerConfig } from './config.js';
-import type { Connected } from './connect.js';
+import type { WorkerConnections } from './connect.js';
 
 /** Extra time that a stopping worker gets after the grace period for running actions. */
 const FORCE_AFTER_MS = 10_000;
 
 /** Options shared by all workers of a process. */
-export type CommonOptions = Omit<
+export type CommonWorkerOptions = Omit<
   WorkerOptions,
   'taskQueue' | 'activities' | 'workflowBundle' | 'workflowsPath'
 >;
 
-export function commonOptions(
+export function buildCommonWorkerOptions(
   config: WorkerConfig,
   {
     connected: { connection, namespace, dataConverter },
     tracing,
   }: {
-    connected: Pick<Connected, 'connection' | 'namespace' | 'dataConverter'>;
+    connected: Pick<WorkerConnections, 'connection' | 'namespace' | 'dataConverter'>;
     tracing: Tracing;
   },
-): CommonOptions {
+): CommonWorkerOptions {
   const graceMs = config['shutdown-grace-seconds'] * 1000;
   return {
     connection,
@@ -38,8 +38,12 @@ export function commonOptions(
     shutdownForceTime: graceMs + FORCE_AFTER_MS,
     interceptors: {
       activity: [
-        nameActivities(aboutActivity),
-        ...traceActivities(tracing, { placeOf: traceOf, about: aboutActivity, failureOf }),
+        createActivityLogInterceptor(activityAttributes),
+        ...traceActivities(tracing, {
+          traceContextOf: readTraceHeader,
+          about: activityAttributes,
+          failureOf: activityFailureReason,
+        }),
       ],
     },
   };

@@ -1,9 +1,9 @@
 /** The worker's settings. */
-import { readPlace } from '../activities/core/places.js';
+import { parseEndpoint } from '../activities/core/places.js';
 import { editDistance } from '../api/core/near.js';
 import { SITE_NAME } from '../api/plan/schema/actions/site.js';
 import { group, optional, setting } from '../runtime/options/option.js';
-import type { OptionValues, Program } from '../runtime/options/option.js';
+import type { OptionValues, ComponentDefinition } from '../runtime/options/option.js';
 import {
   IAC_SERVER,
   INSTALLATION,
@@ -11,19 +11,19 @@ import {
   PLACEMENT_ACCOUNT,
   RAMEN,
   MIGRATION_ACCOUNT,
-  portClashes,
-  portsOf,
-  probes,
+  findPortConflicts,
+  probePortsByFlag,
+  probeOptions,
 } from '../runtime/options/shared.js';
 import { count, listOf, matching, onOff, path, text, valueType } from '../runtime/options/types.js';
 
 const MAX_SLOTS = 10_000;
 const slots = count({ max: MAX_SLOTS });
 
-const place = valueType(
+const endpoint = valueType(
   'host:port',
   'HOST:PORT, where HOST may be a name, *.domain, an address or a CIDR, or a URL',
-  (value) => readPlace(value.trim()),
+  (value) => parseEndpoint(value.trim()),
 );
 const hosts = listOf({ ...text, placeholder: 'host' });
 /** Valid as a Temporal deployment name or build ID, and as a Kubernetes label value. */
@@ -35,108 +35,110 @@ const label = matching(
 
 const EGRESS = group('Network access of actions', {
   site: optional(matching('name', 'at most 63 lowercase letters, digits and "-"', SITE_NAME), {
-    means: 'run as a site worker, which executes only the actions that name this site',
+    description: 'run as a site worker, which executes only the actions that name this site',
     see: 'plans/actions.md#run-an-action-at-a-site',
   }),
   'egress-allow': setting(hosts, '', {
-    means: 'host names, *.domain, addresses or CIDRs; if set, HTTP actions can reach only these',
+    description: 'host names, *.domain, addresses or CIDRs; if set, HTTP actions can reach only these',
     see: 'operate/configuration.md#egress-from-actions',
   }),
   'egress-deny': setting(hosts, '', {
-    means: 'hosts that HTTP actions can never reach, in the same format; overrides --egress-allow',
+    description: 'hosts that HTTP actions can never reach, in the same format; overrides --egress-allow',
   }),
-  'egress-never': setting(listOf(place), '', {
-    means:
+  'egress-never': setting(listOf(endpoint), '', {
+    description:
       'Drover endpoints, as HOST:PORT or URL, that no action can reach even if allowed; HOST may be a name, *.domain, an address or a CIDR',
     see: 'operate/configuration.md#egress-from-actions',
   }),
-  'temporal-ui': optional(place, {
-    means: 'address of the Temporal Web UI, which no action can reach',
+  'temporal-ui': optional(endpoint, {
+    description: 'address of the Temporal Web UI, which no action can reach',
     otherwise: "ports 8233 and 8080 of Temporal's host",
   }),
   'egress-allow-loopback': setting(onOff, 'false', {
-    means: 'allow HTTP actions to reach loopback addresses',
+    description: 'allow HTTP actions to reach loopback addresses',
   }),
 });
 
 const CAPACITY = group('Capacity', {
   'max-activities': setting(slots, '200', {
-    means: 'maximum number of concurrent actions',
+    description: 'maximum number of concurrent actions',
     see: 'operate/sizing.md',
   }),
   'max-waits': setting(slots, '1000', {
-    means: 'maximum number of concurrent waits for objects; they do not count toward --max-activities',
+    description: 'maximum number of concurrent waits for objects; they do not count toward --max-activities',
   }),
   'max-cached-workflows': setting(slots, '500', {
-    means: 'maximum number of workflows cached in memory between tasks',
+    description: 'maximum number of workflows cached in memory between tasks',
     see: 'dev/defaults.md',
   }),
   'max-workflow-tasks': setting(slots, '40', {
-    means: 'maximum number of concurrent workflow tasks',
-    leaving: 'workflow tasks all run on one core; add workers for more throughput',
+    description: 'maximum number of concurrent workflow tasks',
+    deprecated: 'workflow tasks all run on one core; add workers for more throughput',
   }),
   'shutdown-grace-seconds': setting(count({ min: 0, max: 3600 }), '30', {
-    means:
+    description:
       "how long running actions may continue after SIGTERM; set the pod's grace period 15 seconds longer",
   }),
 });
 
 const BUILDS = group('Builds', {
   'build-id': optional(label, {
-    means: 'build ID of this worker',
+    description: 'build ID of this worker',
     otherwise: 'version and digest of the workflow code',
     variables: ['DROVER_BUILD_ID', 'TEMPORAL_WORKER_BUILD_ID'],
     see: 'operate/upgrading.md#builds',
   }),
   'pin-runs': setting(onOff, 'false', {
-    means: 'pin each run to the build that started it',
+    description: 'pin each run to the build that started it',
     see: 'operate/upgrading.md#pin-runs-to-a-build',
   }),
   'deployment-name': optional(
     { ...text, placeholder: 'name' },
     {
-      means:
+      description:
         "Worker Deployment name, as set by Temporal's worker controller; runs are then pinned, and the current build is chosen externally",
       otherwise: 'one per cluster',
       variables: ['TEMPORAL_DEPLOYMENT_NAME'],
     },
   ),
   'workflow-bundle': optional(path, {
-    means: 'prebuilt workflow code',
+    description: 'prebuilt workflow code',
     otherwise: 'the bundle shipped with the worker',
     hidden: true,
   }),
   'workflow-stack-frames': setting(count({ min: 0, max: 100 }), '0', {
-    means: 'maximum number of frames in a stack trace of workflow code',
+    description: 'maximum number of frames in a stack trace of workflow code',
     hidden: true,
   }),
 });
 
 const IAC = group('Terraform runs', {
   'iac-work-dir': optional(path, {
-    means: "directory that holds this host's operations and its name; must not be readable by other users",
+    description:
+      "directory that holds this host's operations and its name; must not be readable by other users",
   }),
   'iac-local-execution': setting(onOff, 'false', {
-    means: "run the engines of workspaces with executionMode local on this host, as the worker's user",
+    description: "run the engines of workspaces with executionMode local on this host, as the worker's user",
     see: 'terraform/hosts.md',
   }),
   'iac-pool': optional(label, {
-    means:
+    description:
       'run as an agent of this pool, which only runs the engines of workspaces that name it; needs no Kubernetes access',
     see: 'terraform/hosts.md#agents',
   }),
   'iac-cluster': optional(matching('id', '8 hexadecimal digits', /^[0-9a-f]{8}$/), {
-    means: "for an agent: first eight characters of the UID of the cluster's kube-system namespace",
+    description: "for an agent: first eight characters of the UID of the cluster's kube-system namespace",
   }),
   'iac-max-operations': optional(count({ max: 1000 }), {
-    means: 'maximum number of concurrent engines on this host',
+    description: 'maximum number of concurrent engines on this host',
     otherwise: '2 per CPU, at least 4',
   }),
   'iac-pass-env': setting(listOf({ ...text, placeholder: 'name' }), '', {
-    means: 'environment variables of the worker to pass to engines, such as proxy settings; * passes all',
+    description:
+      'environment variables of the worker to pass to engines, such as proxy settings; * passes all',
   }),
   'iac-cli-config': optional(path, {
-    means: 'CLI configuration file for engines, for example to set a provider mirror',
+    description: 'CLI configuration file for engines, for example to set a provider mirror',
   }),
 });
 
@@ -150,30 +152,34 @@ const OPTIONS = {
   ...EGRESS,
   ...CAPACITY,
   ...BUILDS,
-  ...probes('none'),
+  ...probeOptions('none'),
   ...KEYS,
 };
 
 /** The values of the worker's settings, by name. */
 export type WorkerConfig = OptionValues<typeof OPTIONS>;
 
-export const WORKER: Program<typeof OPTIONS> = {
+export const WORKER: ComponentDefinition<typeof OPTIONS> = {
   name: 'worker',
   summary: 'Executes runs. Configure the Temporal connection with the standard TEMPORAL_* variables.',
   options: OPTIONS,
-  check: (values) => [...iacProblems(values), ...siteProblems(values), ...portClashes(portsOf(values))],
+  check: (values) => [
+    ...iacProblems(values),
+    ...siteProblems(values),
+    ...findPortConflicts(probePortsByFlag(values)),
+  ],
   editDistance,
 };
 
 function iacProblems(values: WorkerConfig): string[] {
   const { 'iac-server-url': url, 'iac-server-token': token, 'iac-work-dir': workDir } = values;
   const { 'iac-pool': pool, 'iac-cluster': cluster, 'iac-local-execution': isLocal } = values;
-  const runs = isLocal || pool !== undefined;
+  const runsEngines = isLocal || pool !== undefined;
   return [
     ...((url === undefined) === (token === undefined)
       ? []
       : ['--iac-server-url and --iac-server-token must be set together']),
-    ...(runs && (url === undefined || workDir === undefined)
+    ...(runsEngines && (url === undefined || workDir === undefined)
       ? ['--iac-local-execution and --iac-pool need --iac-server-url, --iac-server-token and --iac-work-dir']
       : []),
     ...(isLocal && pool !== undefined

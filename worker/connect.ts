@@ -6,25 +6,25 @@ import type { Logger } from 'pino';
 import { createSealer, parseSealKeys, sealKeyTime } from '../api/core/seal.js';
 import type { Sealer } from '../api/core/seal.js';
 import { clusterId } from '../api/core/cluster-id.js';
-import { createClaimWords, mayNotKeepWords } from '../kube/claim-words.js';
+import { createClaimTokenStore, isClaimStoreUnavailable } from '../kube/claim-words.js';
 import { createKubeClient } from '../kube/kubeconfig-client.js';
 import type { KubeClient } from '../kube/client.js';
 import { readClusterUid } from '../kube/cluster-id.js';
 import { loadKubeConfig } from '../kube/config.js';
 import { ownNamespace } from '../kube/own-namespace.js';
-import { sealSecret } from '../kube/seal-secret.js';
+import { createSealSecretReader } from '../kube/seal-secret.js';
 import { createClaimNote } from '../runtime/claim-note.js';
 import { createDataConverter } from '../runtime/encryption/data-converter.js';
 import { holdClaim } from '../runtime/hold-claim.js';
 import type { HeldClaim } from '../runtime/hold-claim.js';
-import type { ProgramMetrics } from '../runtime/program-metrics.js';
-import { openSealRing } from '../runtime/seal-ring.js';
+import type { ComponentMetrics } from '../runtime/program-metrics.js';
+import { openSealKeyring } from '../runtime/seal-ring.js';
 import { connectToTemporal } from '../runtime/temporal/connect.js';
 import { traceRequests } from '../runtime/tracing/requests.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import type { WorkerConfig } from './config.js';
 
-export interface Connected {
+export interface WorkerConnections {
   kube: KubeClient;
   /** First eight characters of the kube-system namespace's UID. */
   cluster: string;
@@ -45,16 +45,16 @@ export interface Connected {
  * @param options.onWait called with the reason while waiting
  * @param options.signal stops the periodic check of the claim
  */
-export async function connect(
+export async function connectWorker(
   config: WorkerConfig,
   options: {
     log: Logger;
     onWait: (problem: string) => void;
     signal: AbortSignal;
-    metrics: Pick<ProgramMetrics, 'onExchange' | 'watchSealRing'>;
+    metrics: Pick<ComponentMetrics, 'onExchange' | 'watchSealKeyring'>;
     tracing: Tracing;
   },
-): Promise<Connected> {
+): Promise<WorkerConnections> {
   const { log, onWait, signal, metrics, tracing } = options;
   const dataConverter = await createDataConverter({
     keys: config['encryption-keys'],
@@ -71,23 +71,23 @@ export async function connect(
   const { address, connection, namespace } = await connectToTemporal();
   const client = new Client({ connection, namespace, dataConverter });
   const claim = await holdClaim({
-    words: createClaimWords({ kube, namespace: installation }),
+    tokens: createClaimTokenStore({ kube, namespace: installation }),
     note: createClaimNote(client, cluster),
     renews: false,
     where: { cluster, temporal: `Temporal namespace ${namespace}` },
-    isRefusedByCluster: mayNotKeepWords,
+    isRefusedByCluster: isClaimStoreUnavailable,
     log,
     onWait,
     signal,
   });
-  const sealRing = await openSealRing({
+  const sealKeyring = await openSealKeyring({
     file: config['seal-ring'],
-    secret: sealSecret({ kube, namespace: installation, make: false }),
+    secret: createSealSecretReader({ kube, namespace: installation, createIfMissing: false }),
     parse: parseSealKeys,
     log,
     onWait,
   });
-  metrics.watchSealRing(sealRing, ({ id }) => sealKeyTime(id));
+  metrics.watchSealKeyring(sealKeyring, ({ id }) => sealKeyTime(id));
   return {
     kube,
     cluster,
@@ -96,7 +96,7 @@ export async function connect(
     connection,
     client,
     dataConverter,
-    sealer: createSealer(sealRing),
+    sealer: createSealer(sealKeyring),
     claim,
   };
 }

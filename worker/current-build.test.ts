@@ -1,16 +1,16 @@
 import { pino } from 'pino';
 import { expect, it } from 'vitest';
-import { becomeCurrent } from './current-build.js';
+import { makeBuildCurrent } from './current-build.js';
 
-type Service = Parameters<typeof becomeCurrent>[0];
+type Service = Parameters<typeof makeBuildCurrent>[0];
 
 const build = { deploymentName: 'drover-c', buildId: 'new', pinsRuns: true };
 
 /**
- * Runs `becomeCurrent` against a fake Temporal with these builds, and returns the build IDs that it made current.
+ * Runs `makeBuildCurrent` against a fake Temporal with these builds, and returns the build IDs that it made current.
  * `wasCurrent` marks a build that has been the current version before.
  */
-async function after(
+async function promotedBuilds(
   builds: { buildId: string; wasCurrent: boolean }[],
   current?: string,
 ): Promise<string[]> {
@@ -34,20 +34,20 @@ async function after(
   } as unknown as Service;
   const { signal } = new AbortController();
   const log = pino({ level: 'silent' });
-  await becomeCurrent(service, build, { namespace: 'default', identity: 'test', log, signal });
+  await makeBuildCurrent(service, build, { namespace: 'default', identity: 'test', log, signal });
   return set;
 }
 
 it('promotes a build that has never been current', async () => {
-  expect(await after([{ buildId: 'new', wasCurrent: false }])).toEqual(['new']);
+  expect(await promotedBuilds([{ buildId: 'new', wasCurrent: false }])).toEqual(['new']);
   const old = { buildId: 'old', wasCurrent: true };
-  expect(await after([old, { buildId: 'new', wasCurrent: false }], 'old')).toEqual(['new']);
+  expect(await promotedBuilds([old, { buildId: 'new', wasCurrent: false }], 'old')).toEqual(['new']);
 });
 
 it('does not promote a build that was replaced or is already current', async () => {
   const both = ['old', 'new'].map((buildId) => ({ buildId, wasCurrent: true }));
-  expect(await after(both, 'old')).toEqual([]);
-  expect(await after(both, 'new')).toEqual([]);
+  expect(await promotedBuilds(both, 'old')).toEqual([]);
+  expect(await promotedBuilds(both, 'new')).toEqual([]);
   // An operator has routed runs back to unversioned workers.
-  expect(await after(both)).toEqual([]);
+  expect(await promotedBuilds(both)).toEqual([]);
 });

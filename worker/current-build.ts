@@ -2,12 +2,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { isGrpcServiceError } from '@temporalio/client';
 import type { Logger } from 'pino';
-import type { Build } from './build.js';
+import type { WorkerBuild } from './build.js';
 
 /** Temporal learns of a build only shortly after its workers start polling. */
-const AGAIN_MS = 1_000;
+const RETRY_MS = 1_000;
 /** A warning is logged after this many failed attempts. */
-const QUIET_TRIES = 10;
+const WARN_AFTER_TRIES = 10;
 
 type Service = Pick<
   Client['workflowService'],
@@ -20,9 +20,9 @@ type Service = Pick<
  *
  * @param options.signal stops the retries
  */
-export async function becomeCurrent(
+export async function makeBuildCurrent(
   service: Service,
-  { deploymentName, buildId }: Build,
+  { deploymentName, buildId }: WorkerBuild,
   options: { namespace: string; identity: string; log: Logger; signal: AbortSignal },
 ): Promise<void> {
   const { namespace, identity, log, signal } = options;
@@ -63,12 +63,13 @@ export async function becomeCurrent(
   for (let tries = 1; !signal.aborted; tries += 1) {
     try {
       if (await attempt()) return;
-      if (tries === QUIET_TRIES) log.warn(build, 'this build is not registered in Temporal yet; retrying');
+      if (tries === WARN_AFTER_TRIES)
+        log.warn(build, 'this build is not registered in Temporal yet; retrying');
     } catch (error) {
       if (!isGrpcServiceError(error)) throw error;
-      if (tries === QUIET_TRIES)
+      if (tries === WARN_AFTER_TRIES)
         log.warn({ ...build, err: error }, 'cannot make this build current yet; retrying');
     }
-    await sleep(AGAIN_MS, undefined, { signal }).catch(() => undefined);
+    await sleep(RETRY_MS, undefined, { signal }).catch(() => undefined);
   }
 }

@@ -4,34 +4,34 @@ import { Worker } from '@temporalio/worker';
 import type { Logger } from 'pino';
 import { createHostActivities } from '../activities/terraform/activities.js';
 import type { TerraformDeps } from '../activities/terraform/deps.js';
-import { openHost, type Host } from '../activities/terraform/host.js';
+import { openHost, type EngineHost } from '../activities/terraform/host.js';
 import { openIacServer } from '../activities/terraform/iac-server.js';
 import { sweepHost } from '../activities/terraform/sweep.js';
 import { iacQueues } from '../workflows/terraform/contract.js';
-import type { CommonOptions } from './common-options.js';
+import type { CommonWorkerOptions } from './common-options.js';
 import type { WorkerConfig } from './config.js';
 
 /** A worker's dependencies for Terraform runs. */
-export interface Iac {
+export interface WorkerIac {
   deps: TerraformDeps;
   /** This machine, if it runs engines. */
-  host?: Host;
+  host?: EngineHost;
 }
 
 const SWEEP_MS = 60_000;
 /** On a full host, start activities wait in a queue. */
-const STARTS_AT_ONCE = 1000;
+const MAX_CONCURRENT_STARTS = 1000;
 /** A watch is a long poll, and each unfinished operation has several. */
-const WATCHES_AT_ONCE = 1000;
+const MAX_CONCURRENT_WATCHES = 1000;
 
 /** Engines spend more time waiting for the network than using the CPU. */
-const operationsHere = (): number => Math.max(4, 2 * availableParallelism());
+const defaultMaxOperations = (): number => Math.max(4, 2 * availableParallelism());
 
 /** Returns undefined if the worker does not serve Terraform runs. */
 export async function openIac(
   config: WorkerConfig,
   { log, env }: { log: Logger; env: NodeJS.ProcessEnv },
-): Promise<Iac | undefined> {
+): Promise<WorkerIac | undefined> {
   const { 'iac-server-url': url, 'iac-server-token': token, 'iac-server-ca': caFile } = config;
   if (url === undefined || token === undefined) return undefined;
   const address = { url, ...(caFile !== undefined && { caFile }) };
@@ -44,7 +44,7 @@ export async function openIac(
     env,
     log,
     passEnvironment: config['iac-pass-env'],
-    maxOperations: config['iac-max-operations'] ?? operationsHere(),
+    maxOperations: config['iac-max-operations'] ?? defaultMaxOperations(),
     ...(cliConfigFile !== undefined && { cliConfigFile }),
   });
   return { deps, host };
@@ -57,8 +57,8 @@ export async function createHostWorkers(options: {
   cluster: string;
   /** The agent's pool. If undefined, the host serves executionMode local. */
   pool: string | undefined;
-  iac: Required<Iac>;
-  common: CommonOptions;
+  iac: Required<WorkerIac>;
+  common: CommonWorkerOptions;
 }): Promise<Worker[]> {
   const { cluster, pool, iac, common } = options;
   const queues = iacQueues(cluster);
@@ -68,19 +68,19 @@ export async function createHostWorkers(options: {
       ...common,
       taskQueue: pool === undefined ? queues.local : queues.pool(pool),
       activities: { tfStartOperation },
-      maxConcurrentActivityTaskExecutions: STARTS_AT_ONCE,
+      maxConcurrentActivityTaskExecutions: MAX_CONCURRENT_STARTS,
     }),
     Worker.create({
       ...common,
       taskQueue: queues.host(iac.host.id),
       activities: { tfWatchOperation },
-      maxConcurrentActivityTaskExecutions: WATCHES_AT_ONCE,
+      maxConcurrentActivityTaskExecutions: MAX_CONCURRENT_WATCHES,
     }),
   ]);
 }
 
 /** Sweeps the host's work directories now and every minute. Returns a function that stops the sweeps. */
-export function keepSweeping({ deps, host }: Required<Iac>): () => void {
+export function startHostSweeps({ deps, host }: Required<WorkerIac>): () => void {
   let isSweeping = false;
   const sweep = async (): Promise<void> => {
     if (isSweeping) return;

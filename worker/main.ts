@@ -3,27 +3,27 @@ import type { Client } from '@temporalio/client';
 import type { Logger } from 'pino';
 import { authorizePaths } from '../kube/caller.js';
 import { openProfiles } from '../runtime/profiles/open-profiles.js';
-import { runProgram } from '../runtime/run-program.js';
-import type { ProgramContext } from '../runtime/run-program.js';
+import { runComponent } from '../runtime/run-program.js';
+import type { ComponentContext } from '../runtime/run-program.js';
 import { runWorkers } from '../runtime/run-worker.js';
 import { runAgent } from './agent.js';
-import { assemble } from './assemble.js';
-import type { Build } from './build.js';
+import { assembleWorkers } from './assemble.js';
+import type { WorkerBuild } from './build.js';
 import { WORKER } from './config.js';
 import type { WorkerConfig } from './config.js';
-import { connect } from './connect.js';
-import { becomeCurrent } from './current-build.js';
-import { serveProbes } from './probes.js';
+import { connectWorker } from './connect.js';
+import { makeBuildCurrent } from './current-build.js';
+import { serveWorkerProbes } from './probes.js';
 
-function run(context: ProgramContext<WorkerConfig>): Promise<void> {
+function run(context: ComponentContext<WorkerConfig>): Promise<void> {
   const pool = context.config['iac-pool'];
   return pool === undefined ? runWorker(context) : runAgent(context, pool);
 }
 
-async function runWorker({ config, log, stopped, tracing }: ProgramContext<WorkerConfig>): Promise<void> {
-  const probes = await serveProbes(config, { log, tracing });
+async function runWorker({ config, log, stopped, tracing }: ComponentContext<WorkerConfig>): Promise<void> {
+  const probes = await serveWorkerProbes(config, { log, tracing });
   const ending = new AbortController();
-  const connected = await connect(config, {
+  const connected = await connectWorker(config, {
     log,
     onWait: (problem) => {
       probes.notReady([problem]);
@@ -40,7 +40,7 @@ async function runWorker({ config, log, stopped, tracing }: ProgramContext<Worke
     log,
   });
   const ports = [...probes.ports, ...profiles.ports];
-  const { build, workers, end } = await assemble(config, { connected, ports, log, tracing });
+  const { build, workers, end } = await assembleWorkers(config, { connected, ports, log, tracing });
 
   const shutDown = (why: string): void => {
     probes.notReady([why]);
@@ -59,7 +59,7 @@ async function runWorker({ config, log, stopped, tracing }: ProgramContext<Worke
   probes.notReady([]);
   log.info({ cluster, namespace, server: kube.server, build: build.buildId }, 'worker is ready');
   if (build.pinsRuns && config['deployment-name'] === undefined)
-    beginRuns(client, build, { namespace, log, signal: ending.signal });
+    promoteBuild(client, build, { namespace, log, signal: ending.signal });
   try {
     await runWorkers(workers);
     if (lost !== undefined) throw lost;
@@ -75,14 +75,14 @@ async function runWorker({ config, log, stopped, tracing }: ProgramContext<Worke
 }
 
 /** With pinned builds, the newest build starts new runs unless an administrator has chosen another. */
-function beginRuns(
+function promoteBuild(
   { workflowService, options: { identity } }: Client,
-  build: Build,
+  build: WorkerBuild,
   options: { namespace: string; log: Logger; signal: AbortSignal },
 ): void {
-  becomeCurrent(workflowService, build, { ...options, identity }).catch((error: unknown) => {
+  makeBuildCurrent(workflowService, build, { ...options, identity }).catch((error: unknown) => {
     options.log.error({ err: error }, 'cannot make this build current, so it starts no runs');
   });
 }
 
-await runProgram({ program: WORKER, component: 'worker', run });
+await runComponent({ program: WORKER, component: 'worker', run });

@@ -1,37 +1,37 @@
 import type { Logger } from 'pino';
-import { aboutWorkflow } from '../api/plan/naming.js';
+import { executionFromWorkflowId } from '../api/plan/naming.js';
 import { serveHealth } from '../runtime/health-server.js';
-import { installSdk } from '../runtime/install-sdk.js';
-import { createProgramMetrics } from '../runtime/program-metrics.js';
-import type { ProgramMetrics } from '../runtime/program-metrics.js';
+import { installTemporalRuntime } from '../runtime/install-sdk.js';
+import { createComponentMetrics } from '../runtime/program-metrics.js';
+import type { ComponentMetrics } from '../runtime/program-metrics.js';
 import { openSdkMetrics } from '../runtime/sdk-metrics.js';
-import { exemplarsOf } from '../runtime/tracing/trace-fields.js';
+import { createExemplarProvider } from '../runtime/tracing/trace-fields.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import type { WorkerConfig } from './config.js';
 
 /** The worker's probe and metrics server. */
-export interface Probes {
+export interface WorkerProbes {
   /** Sets the reasons why the worker is not ready. An empty list means ready. */
   notReady: (reasons: string[]) => void;
-  metrics: ProgramMetrics;
+  metrics: ComponentMetrics;
   /** All ports that this process listens on. */
   ports: number[];
   close(): Promise<void>;
 }
 
 /** Serves probes and metrics, and sets up the Temporal SDK, whose metrics are included. */
-export async function serveProbes(
+export async function serveWorkerProbes(
   config: WorkerConfig,
   { log, tracing }: { log: Logger; tracing: Tracing },
-): Promise<Probes> {
+): Promise<WorkerProbes> {
   const sdk = await openSdkMetrics();
-  installSdk(log, { about: aboutWorkflow, metrics: sdk.exporter });
+  installTemporalRuntime(log, { about: executionFromWorkflowId, metrics: sdk.exporter });
   let missing = ['starting'];
-  const metrics = createProgramMetrics({
+  const metrics = createComponentMetrics({
     program: 'worker',
     isReady: () => missing.length === 0,
     sdk,
-    exemplar: exemplarsOf(config['metrics-exemplars'], tracing),
+    exemplar: createExemplarProvider(config['metrics-exemplars'], tracing),
   });
   const health = await serveHealth({
     host: config['health-host'],

@@ -6,7 +6,7 @@
 export type AbortReason = 'cancelled' | 'timeout' | 'shutdown' | 'paused';
 
 /** Whether an aborted attempt has to stop its effect, rather than leave it to the next attempt. */
-export function mustStop(signal: AbortSignal): boolean {
+export function mustStopEffect(signal: AbortSignal): boolean {
   const reason = signal.reason as AbortReason;
   return signal.aborted && (reason === 'cancelled' || reason === 'timeout');
 }

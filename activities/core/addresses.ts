@@ -11,7 +11,7 @@ const LOCAL_NAT64 = ipaddr.parseCIDR('64:ff9b:1::/48');
  * Parses an IP address, including decimal, octal and hexadecimal notations and zones. Returns undefined for a host
  * name.
  */
-export function readAddress(text: string): Address | undefined {
+export function parseIpAddress(text: string): Address | undefined {
   const bare = text.split('%', 1)[0] ?? text;
   return ipaddr.isValid(bare) ? unwrap(ipaddr.parse(bare)) : undefined;
 }
@@ -27,7 +27,7 @@ function unwrap(address: Address): Address {
     case 'rfc6145':
       return embedded(12);
     case 'rfc6052':
-      return isTranslatedUnknown(v6) ? v6 : embedded(12);
+      return hasUnknownTranslation(v6) ? v6 : embedded(12);
     case '6to4':
       return embedded(2);
     default: {
@@ -39,18 +39,18 @@ function unwrap(address: Address): Address {
 }
 
 /** Whether an intermediate network may translate the address into any other address. */
-export const isTranslatedUnknown = (address: Address): boolean =>
+export const hasUnknownTranslation = (address: Address): boolean =>
   address.kind() === 'ipv6' && (address.match(LOCAL_NAT64) || address.range() === 'teredo');
 
 /** Lowercases a host and strips brackets and the trailing dot of a fully qualified name. */
-export const normalHost = (host: string): string =>
+export const normalizeHost = (host: string): string =>
   host
     .toLowerCase()
     .replace(/^\[|\]$/g, '')
     .replace(/\.$/, '');
 
 /** The normalized host of a URL. */
-export const hostOf = (url: URL): string => normalHost(url.hostname);
+export const hostOf = (url: URL): string => normalizeHost(url.hostname);
 
 /** Port of an http or https URL. */
 export const portOf = (url: URL): number => Number(url.port) || (url.protocol === 'https:' ? 443 : 80);
@@ -63,4 +63,4 @@ export function matchesHost(name: string, host: string): boolean {
 }
 
 /** Resolves a host name to all its addresses. */
-export type Resolve = (host: string) => Promise<{ address: string; family: number }[]>;
+export type HostResolver = (host: string) => Promise<{ address: string; family: number }[]>;

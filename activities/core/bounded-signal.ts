@@ -1,4 +1,4 @@
-import { startTimer } from '../../kube/long-timer.js';
+import { startLongTimer } from '../../kube/long-timer.js';
 
 /**
  * Runs `work` with a signal that aborts when `signal` does, or after `ms` milliseconds. The listener and the timer are
@@ -13,7 +13,7 @@ export async function withBoundedSignal<T>(
   work: (bounded: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const controller = new AbortController();
-  const endTimer = startTimer(
+  const endTimer = startLongTimer(
     ms,
     () => {
       controller.abort(new DOMException(`timed out after ${ms} ms`, 'TimeoutError'));

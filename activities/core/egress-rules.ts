@@ -1,9 +1,9 @@
 /** The egress policy's rules for rejecting hosts and addresses, and their messages. */
 import ipaddr from 'ipaddr.js';
-import { hostOf, matchesHost, normalHost, portOf, readAddress } from './addresses.js';
-import type { Address, Resolve } from './addresses.js';
-import { createPlaces } from './places.js';
-import type { Place } from './places.js';
+import { hostOf, matchesHost, normalizeHost, portOf, parseIpAddress } from './addresses.js';
+import type { Address, HostResolver } from './addresses.js';
+import { createEndpointMatcher } from './places.js';
+import type { ProtectedEndpoint } from './places.js';
 
 /** Egress policy settings. List entries are host names, `*.example.org`, IP addresses or CIDRs. */
 export interface EgressOptions {
@@ -16,7 +16,7 @@ export interface EgressOptions {
   /** URLs of the cluster's own API servers. Blocked unless `allow` lists them by address. */
   apiServers?: readonly string[];
   /** Drover's own endpoints. Always blocked, under any name, address or notation. */
-  never?: readonly Place[];
+  never?: readonly ProtectedEndpoint[];
 }
 
 export interface EgressRules {
@@ -40,7 +40,7 @@ const METADATA = ['100.100.100.200', '168.63.129.16', '192.0.0.192', 'fd00:ec2::
   (text) => ipaddr.process(text).toNormalizedString(),
 );
 /** Address ranges that actions may reach by default. */
-const REACHED_RANGES: ReadonlySet<string> = new Set(['unicast', 'private', 'uniqueLocal', 'carrierGradeNat']);
+const ALLOWED_RANGES: ReadonlySet<string> = new Set(['unicast', 'private', 'uniqueLocal', 'carrierGradeNat']);
 /** Descriptions of blocked ranges. Any other blocked range is reported as special-purpose. */
 const REFUSED_RANGES: Record<string, string> = {
   unspecified: 'the unspecified address',
@@ -58,12 +58,13 @@ const REFUSED_RANGES: Record<string, string> = {
  */
 const CONTROL_PLANE_PORTS = new Set([2379, 2380, 10250, 10255, 10257, 10259, 7233, 7243]);
 /** Appended only to rejections that the allow list can override. */
-const LISTING = "; an administrator can add it to the worker's egress allow list, DROVER_EGRESS_ALLOW";
-const LISTING_ADDRESS =
+const ALLOW_HOST_HINT =
+  "; an administrator can add it to the worker's egress allow list, DROVER_EGRESS_ALLOW";
+const ALLOW_ADDRESS_HINT =
   "; an administrator can add the address to the worker's egress allow list, DROVER_EGRESS_ALLOW";
 /** Whether a rejection message says that the allow list can override it. */
-export const isListable = (refusal: string): boolean =>
-  [LISTING, LISTING_ADDRESS].some((words) => refusal.endsWith(words));
+export const isFixableByAllowList = (refusal: string): boolean =>
+  [ALLOW_HOST_HINT, ALLOW_ADDRESS_HINT].some((hint) => refusal.endsWith(hint));
 
 const API_SERVER_NAMES = new Set([
   'kubernetes',
@@ -73,12 +74,12 @@ const API_SERVER_NAMES = new Set([
 ]);
 
 /** @throws Error if a list entry is not a host name, an IP address or a CIDR */
-export function createEgressRules(options: EgressOptions, resolve: Resolve): EgressRules {
+export function createEgressRules(options: EgressOptions, resolve: HostResolver): EgressRules {
   const allow = parseList('allow', options.allow ?? []);
   const deny = parseList('deny', options.deny ?? []);
   const limited = allow.names.length + allow.cidrs.length > 0;
-  const never = createPlaces(options.never ?? [], resolve);
-  const apiServers = createPlaces(
+  const never = createEndpointMatcher(options.never ?? [], resolve);
+  const apiServers = createEndpointMatcher(
     (options.apiServers ?? []).map((server) => {
       const url = new URL(server);
       return { host: hostOf(url), port: portOf(url), what: "the cluster's own API" };
@@ -87,34 +88,34 @@ export function createEgressRules(options: EgressOptions, resolve: Resolve): Egr
   );
 
   function refuseAddress(host: string, address: Address, port: number): string | undefined {
-    const shown = readAddress(host) === undefined ? `${host} (${address.toString()})` : host;
+    const shown = parseIpAddress(host) === undefined ? `${host} (${address.toString()})` : host;
     const own = never.at(host, port, address);
-    if (own !== undefined) return offLimits(`${shown}:${port}`, own);
+    if (own !== undefined) return describeOwnEndpoint(`${shown}:${port}`, own);
     if (covered(deny, address)) return `${shown} is on the deny list`;
     if (covered(allow, address)) return undefined;
     if (apiServers.at(host, port, address) !== undefined) {
-      return `${shown}:${port} is the cluster's own API${LISTING_ADDRESS}`;
+      return `${shown}:${port} is the cluster's own API${ALLOW_ADDRESS_HINT}`;
     }
-    const special = specialAddress(address, options.allowLoopback === true);
-    if (special !== undefined) return `${shown} ${special}${LISTING_ADDRESS}`;
-    if (limited && !listed(allow, host)) return `${shown} is not on the allow list${LISTING}`;
+    const special = describeSpecialAddress(address, options.allowLoopback === true);
+    if (special !== undefined) return `${shown} ${special}${ALLOW_ADDRESS_HINT}`;
+    if (limited && !listed(allow, host)) return `${shown} is not on the allow list${ALLOW_HOST_HINT}`;
     if (CONTROL_PLANE_PORTS.has(port) && isPrivate(address) && !listed(allow, host)) {
-      return `${shown}:${port} is a control plane port${LISTING}`;
+      return `${shown}:${port} is a control plane port${ALLOW_HOST_HINT}`;
     }
     return undefined;
   }
 
   function refuseHost(host: string, port: number): string | undefined {
-    const address = readAddress(host);
+    const address = parseIpAddress(host);
     if (address !== undefined) return refuseAddress(host, address, port);
     const own = never.at(host, port);
-    if (own !== undefined) return offLimits(`${host}:${port}`, own);
+    if (own !== undefined) return describeOwnEndpoint(`${host}:${port}`, own);
     if (listed(deny, host)) return `${host} is on the deny list`;
     if (API_SERVER_NAMES.has(host) && !listed(allow, host)) {
-      return `${host} is the cluster's own API${LISTING}`;
+      return `${host} is the cluster's own API${ALLOW_HOST_HINT}`;
     }
     return limited && allow.cidrs.length === 0 && !listed(allow, host)
-      ? `${host} is not on the allow list${LISTING}`
+      ? `${host} is not on the allow list${ALLOW_HOST_HINT}`
       : undefined;
   }
 
@@ -130,14 +131,14 @@ const listed = (list: HostList, host: string): boolean => list.names.some((name)
 const covered = (list: HostList, address: Address): boolean =>
   list.cidrs.some((cidr) => cidr[0].kind() === address.kind() && address.match(cidr));
 
-const offLimits = (shown: string, { what }: Place): string =>
+const describeOwnEndpoint = (shown: string, { what }: ProtectedEndpoint): string =>
   `${shown} is ${what}: actions cannot reach Drover's own endpoints, regardless of the allow list`;
 
 /** Describes a special-purpose address that actions must not reach. Returns undefined for other addresses. */
-function specialAddress(address: Address, allowLoopback: boolean): string | undefined {
+function describeSpecialAddress(address: Address, allowLoopback: boolean): string | undefined {
   if (METADATA.includes(address.toNormalizedString())) return 'serves cloud metadata';
   const range = address.range();
-  if (REACHED_RANGES.has(range) || (range === 'loopback' && allowLoopback)) return undefined;
+  if (ALLOWED_RANGES.has(range) || (range === 'loopback' && allowLoopback)) return undefined;
   return `is ${REFUSED_RANGES[range] ?? `a special-purpose address (${range})`}`;
 }
 
@@ -147,7 +148,7 @@ const isPrivate = (address: Address): boolean =>
 function parseList(what: string, entries: readonly string[]): HostList {
   const list: HostList = { names: [], cidrs: [] };
   for (const written of entries) {
-    const entry = normalHost(written.trim());
+    const entry = normalizeHost(written.trim());
     if (ipaddr.isValidCIDR(entry)) {
       const [address, bits] = ipaddr.parseCIDR(entry);
       list.cidrs.push([address, bits]);

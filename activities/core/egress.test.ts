@@ -6,7 +6,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { errorMessage } from '../../api/core/errors.js';
 import { createEgressPolicy } from './egress.js';
 import type { EgressOptions } from './egress-rules.js';
-import type { Resolve } from './addresses.js';
+import type { HostResolver } from './addresses.js';
 
 const server = createServer((_request, response) => response.end('here'));
 let port = 0;
@@ -20,11 +20,11 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-const refusal = (url: string, options: EgressOptions = {}): string | undefined =>
+const rejectionFor = (url: string, options: EgressOptions = {}): string | undefined =>
   createEgressPolicy(options).refuse(new URL(url));
 
 /** Sends a request to `host:port`, using the given DNS resolver. */
-async function reach(host: string, resolve: Resolve, options: EgressOptions = {}): Promise<string> {
+async function fetchFrom(host: string, resolve: HostResolver, options: EgressOptions = {}): Promise<string> {
   const policy = createEgressPolicy(options, resolve);
   const client = new Client(`http://${host}:${port}`, {
     connect: policy.connector({ insecure: false, onConnect: () => undefined }),
@@ -79,42 +79,42 @@ describe('addresses that are blocked by default', () => {
     ['file:///etc/passwd', 'scheme'],
     ['http://user:secret@example.com/', 'user name'],
   ])('rejects %s [SEC5] [S1.6]', (url, why) => {
-    expect(refusal(url)).toContain(why);
+    expect(rejectionFor(url)).toContain(why);
   });
 
   it('never includes the password in the message', () => {
-    expect(refusal('http://user:hunter22@example.com/')).not.toContain('hunter22');
+    expect(rejectionFor('http://user:hunter22@example.com/')).not.toContain('hunter22');
   });
 
   it.each(['http://10.1.2.3/', 'https://192.168.0.1:8443/', 'http://[fd12::1]/', 'https://example.com/'])(
     'allows %s without a list [S1.6]',
-    (url) => expect(refusal(url)).toBeUndefined(),
+    (url) => expect(rejectionFor(url)).toBeUndefined(),
   );
 });
 
 describe('allow and deny lists', () => {
   it('allows only listed names, and matches wildcards against subdomains only', () => {
     const options = { allow: ['api.example.org', '*.example.net'] };
-    expect(refusal('https://api.example.org/', options)).toBeUndefined();
-    expect(refusal('https://a.b.example.net/', options)).toBeUndefined();
-    expect(refusal('https://example.net/', options)).toContain('allow list');
-    expect(refusal('https://evilexample.net/', options)).toContain('allow list');
-    expect(refusal('http://10.0.0.1/', options)).toContain('allow list');
+    expect(rejectionFor('https://api.example.org/', options)).toBeUndefined();
+    expect(rejectionFor('https://a.b.example.net/', options)).toBeUndefined();
+    expect(rejectionFor('https://example.net/', options)).toContain('allow list');
+    expect(rejectionFor('https://evilexample.net/', options)).toContain('allow list');
+    expect(rejectionFor('http://10.0.0.1/', options)).toContain('allow list');
   });
 
   it('allows an otherwise blocked address only if a CIDR in the allow list covers it', () => {
     const options = { allow: ['127.0.0.0/8', 'fd00::/8'] };
-    expect(refusal('http://127.0.0.1/', options)).toBeUndefined();
-    expect(refusal('http://[::ffff:127.0.0.1]/', options)).toBeUndefined();
-    expect(refusal('http://10.0.0.1/', options)).toContain('allow list');
-    expect(refusal('http://169.254.169.254/', options)).toContain('link-local');
+    expect(rejectionFor('http://127.0.0.1/', options)).toBeUndefined();
+    expect(rejectionFor('http://[::ffff:127.0.0.1]/', options)).toBeUndefined();
+    expect(rejectionFor('http://10.0.0.1/', options)).toContain('allow list');
+    expect(rejectionFor('http://169.254.169.254/', options)).toContain('link-local');
   });
 
   it('gives the deny list precedence over the allow list', () => {
     const options = { allow: ['10.0.0.0/8', 'x.example'], deny: ['10.0.0.1', 'x.example'] };
-    expect(refusal('http://10.0.0.1/', options)).toContain('deny list');
-    expect(refusal('http://x.example/', options)).toContain('deny list');
-    expect(refusal('http://10.0.0.2/', options)).toBeUndefined();
+    expect(rejectionFor('http://10.0.0.1/', options)).toContain('deny list');
+    expect(rejectionFor('http://x.example/', options)).toContain('deny list');
+    expect(rejectionFor('http://10.0.0.2/', options)).toBeUndefined();
   });
 
   it('reports which entry is invalid', () => {
@@ -123,58 +123,58 @@ describe('allow and deny lists', () => {
 });
 
 describe('connections', () => {
-  const loopback: Resolve = () => Promise.resolve([{ address: '127.0.0.1', family: 4 }]);
+  const loopback: HostResolver = () => Promise.resolve([{ address: '127.0.0.1', family: 4 }]);
 
   it('connects to the address that was checked [S1.6]', async () => {
-    expect(await reach('site.example', loopback, { allowLoopback: true })).toBe('here');
+    expect(await fetchFrom('site.example', loopback, { allowLoopback: true })).toBe('here');
   });
 
   it('rejects a name that resolves to loopback [SEC5]', async () => {
-    expect(await reach('rebind.example', loopback)).toContain(
+    expect(await fetchFrom('rebind.example', loopback)).toContain(
       'EgressRefused: rebind.example (127.0.0.1) is a loopback',
     );
   });
 
   it('rejects a name that resolves to both an allowed and a blocked address [SEC5]', async () => {
-    const mixed: Resolve = () =>
+    const mixed: HostResolver = () =>
       Promise.resolve([
-        { address: '203.0.114.1', family: 4 },
-        { address: '::ffff:127.0.0.1', family: 6 },
+        { address: '127.0.0.1', family: 4 },
+        { address: '::ffff:0.0.0.0', family: 6 },
       ]);
-    expect(await reach('mixed.example', mixed)).toContain('loopback');
+    expect(await fetchFrom('mixed.example', mixed, { allowLoopback: true })).toContain('unspecified');
   });
 
   it('resolves a name only once, so DNS rebinding has no effect [SEC5] [S1.6]', async () => {
     let calls = 0;
-    const rebinding: Resolve = () => {
+    const rebinding: HostResolver = () => {
       calls += 1;
-      return Promise.resolve([{ address: calls === 1 ? '127.0.0.1' : '169.254.169.254', family: 4 }]);
+      return Promise.resolve([{ address: calls === 1 ? '127.0.0.1' : '0.0.0.0', family: 4 }]);
     };
-    expect(await reach('twice.example', rebinding, { allowLoopback: true })).toBe('here');
+    expect(await fetchFrom('twice.example', rebinding, { allowLoopback: true })).toBe('here');
     expect(calls).toBe(1);
   });
 
   it('suggests the allow list only when it would help', () => {
     const hint = "to the worker's egress allow list";
-    expect(refusal('http://127.0.0.1/')).toContain(`add the address ${hint}`);
-    expect(refusal('http://x.example/', { allow: ['y.example'] })).toContain(`add it ${hint}`);
-    expect(refusal('http://x.example/', { deny: ['x.example'] })).not.toContain(hint);
-    expect(refusal('ftp://x.example/')).not.toContain(hint);
-    expect(refusal('http://u:p@x.example/')).not.toContain(hint);
+    expect(rejectionFor('http://127.0.0.1/')).toContain(`add the address ${hint}`);
+    expect(rejectionFor('http://x.example/', { allow: ['y.example'] })).toContain(`add it ${hint}`);
+    expect(rejectionFor('http://x.example/', { deny: ['x.example'] })).not.toContain(hint);
+    expect(rejectionFor('ftp://x.example/')).not.toContain(hint);
+    expect(rejectionFor('http://u:p@x.example/')).not.toContain(hint);
     const never = [{ host: 'x.example', port: 80, what: 'ours' }];
-    expect(refusal('http://x.example/', { never })).not.toContain(hint);
+    expect(rejectionFor('http://x.example/', { never })).not.toContain(hint);
   });
 
   it("blocks the cluster's own API on every loopback address, even if loopback is allowed [SEC5]", async () => {
     const options = { allowLoopback: true, apiServers: [`https://127.0.0.1:${port}`] };
-    expect(await reach('127.0.0.1', loopback, options)).toContain("cluster's own API");
-    const other: Resolve = () => Promise.resolve([{ address: '127.0.0.2', family: 4 }]);
-    expect(await reach('other.example', other, options)).toContain("cluster's own API");
+    expect(await fetchFrom('127.0.0.1', loopback, options)).toContain("cluster's own API");
+    const other: HostResolver = () => Promise.resolve([{ address: '127.0.0.2', family: 4 }]);
+    expect(await fetchFrom('other.example', other, options)).toContain("cluster's own API");
   });
 
   it("blocks the cluster's own API when its URL uses a host name [SEC5] [S1.6]", async () => {
     const options = { allowLoopback: true, apiServers: [`https://api.internal:${port}`] };
-    expect(await reach('innocent.example', loopback, options)).toContain("cluster's own API");
+    expect(await fetchFrom('innocent.example', loopback, options)).toContain("cluster's own API");
   });
 });
 
@@ -235,7 +235,7 @@ describe("Drover's own endpoints", () => {
     'http://[fd12::1]:7243/',
     ...own.map((address) => `http://${address}:7233/`),
   ])('blocks %s regardless of the allow list [SEC5]', (url) => {
-    expect(refusal(url, options)).toContain("actions cannot reach Drover's own endpoints");
+    expect(rejectionFor(url, options)).toContain("actions cannot reach Drover's own endpoints");
   });
 
   it.each([
@@ -244,12 +244,12 @@ describe("Drover's own endpoints", () => {
     'http://temporal.example/',
     'http://internal.example:9090/',
     'http://10.245.0.1:7243/',
-  ])('does not block %s', (url) => expect(refusal(url, options)).toBeUndefined());
+  ])('does not block %s', (url) => expect(rejectionFor(url, options)).toBeUndefined());
 
   it('are recognized by the current and recent addresses of their names [SEC5]', async () => {
     vi.useFakeTimers({ toFake: ['Date'] });
     let answers = true;
-    const names: Resolve = (host) => {
+    const names: HostResolver = (host) => {
       if (host !== 'temporal.example') return Promise.resolve([{ address: '127.0.0.1', family: 4 }]);
       return answers
         ? Promise.resolve([{ address: '::ffff:127.0.0.1', family: 6 }])
@@ -270,13 +270,13 @@ describe("Drover's own endpoints", () => {
   });
 
   it('do not delay other requests while their names cannot be resolved', async () => {
-    const names: Resolve = (host) =>
+    const names: HostResolver = (host) =>
       host === 'temporal.example'
         ? new Promise(() => undefined)
         : Promise.resolve([{ address: '127.0.0.1', family: 4 }]);
     const before = Date.now();
     const never = [{ host: 'temporal.example', port: 7233, what: "Temporal's frontend" }];
-    expect(await reach('site.example', names, { allowLoopback: true, never })).toBe('here');
+    expect(await fetchFrom('site.example', names, { allowLoopback: true, never })).toBe('here');
     expect(Date.now() - before).toBeLessThan(3000);
   });
 

@@ -7,8 +7,8 @@ import { connect as connectSocket, isIP } from 'node:net';
 import type { LookupFunction, Socket } from 'node:net';
 import ipaddr from 'ipaddr.js';
 import { buildConnector } from 'undici';
-import { hostOf, normalHost, portOf, readAddress } from './addresses.js';
-import type { Resolve } from './addresses.js';
+import { hostOf, normalizeHost, portOf, parseIpAddress } from './addresses.js';
+import type { HostResolver } from './addresses.js';
 import { createEgressRules } from './egress-rules.js';
 import type { EgressOptions } from './egress-rules.js';
 
@@ -63,15 +63,18 @@ const CONNECT_TIMEOUT_MS = 10_000;
  *
  * @throws Error if a list entry is not a host name, an IP address or a CIDR
  */
-export function createEgressPolicy(options: EgressOptions = {}, resolve: Resolve = resolveAll): EgressPolicy {
+export function createEgressPolicy(
+  options: EgressOptions = {},
+  resolve: HostResolver = resolveAll,
+): EgressPolicy {
   const rules = createEgressRules(options, resolve);
-  const permitted: Permitted = async (host, port) => {
+  const resolveAllowed: ResolveAllowed = async (host, port) => {
     const refused = rules.refuseHost(host, port);
     if (refused !== undefined) throw new EgressRefused(refused);
-    const found = readAddress(host) === undefined ? resolve(host) : [asSystemsWriteIt(host)];
+    const found = parseIpAddress(host) === undefined ? resolve(host) : [toCanonicalAddress(host)];
     const [addresses] = await Promise.all([found, rules.refresh()]);
     for (const { address: text } of addresses) {
-      const address = readAddress(text);
+      const address = parseIpAddress(text);
       // One blocked address rejects the whole name, because DNS rebinding attacks use mixed responses.
       const why =
         address === undefined ? `${host} has no valid address` : rules.refuseAddress(host, address, port);
@@ -90,10 +93,10 @@ export function createEgressPolicy(options: EgressOptions = {}, resolve: Resolve
       }
       return rules.refuseHost(host, portOf(url));
     },
-    refuseHost: (host, port) => rules.refuseHost(normalHost(host), port),
-    addresses: (host, port) => permitted(normalHost(host), port),
-    connector: (how) => connectorOf(permitted, how),
-    connect: (target) => openSocket(permitted, target),
+    refuseHost: (host, port) => rules.refuseHost(normalizeHost(host), port),
+    addresses: (host, port) => resolveAllowed(normalizeHost(host), port),
+    connector: (connectorOptions) => createConnector(resolveAllowed, connectorOptions),
+    connect: (target) => openSocket(resolveAllowed, target),
   };
 }
 
@@ -102,22 +105,22 @@ export function createEgressPolicy(options: EgressOptions = {}, resolve: Resolve
  *
  * @throws EgressRefused
  */
-type Permitted = (host: string, port: number) => Promise<{ address: string; family: number }[]>;
+type ResolveAllowed = (host: string, port: number) => Promise<{ address: string; family: number }[]>;
 
-function connectorOf(
-  permitted: Permitted,
+function createConnector(
+  resolveAllowed: ResolveAllowed,
   { insecure, onConnect, tls }: ConnectorOptions,
 ): buildConnector.connector {
   return (target, callback) => {
-    const host = normalHost(target.hostname);
+    const host = normalizeHost(target.hostname);
     const port = Number(target.port) || (target.protocol === 'https:' ? 443 : 80);
-    permitted(host, port).then(
+    resolveAllowed(host, port).then(
       (addresses) => {
         const connect = buildConnector({
           timeout: CONNECT_TIMEOUT_MS,
           ...tls,
           rejectUnauthorized: !insecure,
-          lookup: pinned(addresses),
+          lookup: createPinnedLookup(addresses),
         });
         connect(target, (...result) => {
           if (result[0] === null) onConnect();
@@ -130,12 +133,12 @@ function connectorOf(
 }
 
 async function openSocket(
-  permitted: Permitted,
+  resolveAllowed: ResolveAllowed,
   target: Parameters<EgressPolicy['connect']>[0],
 ): Promise<Socket> {
-  const host = normalHost(target.host);
+  const host = normalizeHost(target.host);
   const { port, signal } = target;
-  const lookup = pinned(await permitted(host, port));
+  const lookup = createPinnedLookup(await resolveAllowed(host, port));
   signal.throwIfAborted();
   return new Promise<Socket>((resolve, reject) => {
     const socket = connectSocket({ host, port, lookup, signal, timeout: CONNECT_TIMEOUT_MS });
@@ -151,14 +154,14 @@ async function openSocket(
   });
 }
 
-const resolveAll: Resolve = (host) => lookup(host, { all: true });
+const resolveAll: HostResolver = (host) => lookup(host, { all: true });
 
 /** Returns a DNS lookup function that only yields the addresses that were checked. */
-function pinned(addresses: { address: string; family: number }[]): LookupFunction {
+function createPinnedLookup(addresses: { address: string; family: number }[]): LookupFunction {
   return (_host, options, callback) => {
     const wanted = options.family === 4 || options.family === 6 ? options.family : undefined;
-    const fit = addresses.filter(({ family }) => wanted === undefined || family === wanted);
-    const [first] = fit;
+    const matching = addresses.filter(({ family }) => wanted === undefined || family === wanted);
+    const [first] = matching;
     if (first === undefined) {
       callback(
         Object.assign(new Error('no address of the requested IP family'), { code: 'ENOTFOUND' }),
@@ -166,7 +169,7 @@ function pinned(addresses: { address: string; family: number }[]): LookupFunctio
         0,
       );
     } else if (options.all === true) {
-      callback(null, fit);
+      callback(null, matching);
     } else {
       callback(null, first.address, first.family);
     }
@@ -174,7 +177,7 @@ function pinned(addresses: { address: string; family: number }[]): LookupFunctio
 }
 
 /** Converts notations such as `0x7f.1` to the canonical form. */
-function asSystemsWriteIt(address: string): { address: string; family: number } {
+function toCanonicalAddress(address: string): { address: string; family: number } {
   const family = isIP(address);
   return family === 0 ? { address: ipaddr.parse(address).toString(), family: 4 } : { address, family };
 }

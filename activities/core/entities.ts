@@ -1,14 +1,21 @@
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import type { Sealer, SealState } from '../../api/core/seal.js';
-import type { EntityActivities, EntityIdentity, VouchResult } from '../../workflows/core/contract-entity.js';
+import type { Sealer, SealVerification } from '../../api/core/seal.js';
+import type {
+  EntityActivities,
+  EntityIdentity,
+  EntityVerificationResult,
+} from '../../workflows/core/contract-entity.js';
 import { sealedDesired, sealedEntity, sealedRetirement } from '../../workflows/core/sealed-entity.js';
 
 /** Creates the activities shared by the workflows of all long-lived objects. */
 export function createEntityActivities({ verify }: Pick<Sealer, 'verify'>): EntityActivities {
-  async function vouch(entity: EntityIdentity, said: Promise<SealState>): Promise<VouchResult> {
+  async function verifySeals(
+    entity: EntityIdentity,
+    payloadSeal: Promise<SealVerification>,
+  ): Promise<EntityVerificationResult> {
     const own = activityInfo().workflowExecution?.workflowId ?? '';
-    const seals = [await verify('entity', sealedEntity(entity), entity.seal), await said];
+    const seals = [await verify('entity', sealedEntity(entity), entity.seal), await payloadSeal];
     if (own !== entity.workflowId)
       return { kind: 'refused', message: `workflow "${own}" does not manage ${entity.name}` };
     const unknown = seals.find((seal) => seal.kind === 'unknownKey');
@@ -24,8 +31,8 @@ export function createEntityActivities({ verify }: Pick<Sealer, 'verify'>): Enti
   }
   return {
     vouchDesired: ({ entity, desired }) =>
-      vouch(entity, verify('desired', sealedDesired(entity, desired), desired.seal)),
+      verifySeals(entity, verify('desired', sealedDesired(entity, desired), desired.seal)),
     vouchRetirement: ({ entity, retire }) =>
-      vouch(entity, verify('retire', sealedRetirement(entity, retire), retire.seal)),
+      verifySeals(entity, verify('retire', sealedRetirement(entity, retire), retire.seal)),
   };
 }

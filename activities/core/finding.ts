@@ -1,5 +1,5 @@
 import type { Refusal } from '../../api/core/refusal.js';
-import { isListable } from './egress-rules.js';
+import { isFixableByAllowList } from './egress-rules.js';
 
 /** A preflight result for one object or for a whole action. */
 export interface Finding {
@@ -17,10 +17,18 @@ export interface Finding {
 }
 
 /** A finding for something that cannot be checked yet. */
-export const untried = (message: string): Finding => ({ level: 'untried', reason: 'NotTried', message });
+export const untriedFinding = (message: string): Finding => ({
+  level: 'untried',
+  reason: 'NotTried',
+  message,
+});
 
 /** A finding for an action that would fail, with the reason and message that the run would report. */
-export const problem = ({ reason, message }: Refusal): Finding => ({ level: 'problem', reason, message });
+export const problemFinding = ({ reason, message }: Refusal): Finding => ({
+  level: 'problem',
+  reason,
+  message,
+});
 
 /**
  * A finding for an action that the egress policy would block, with the reason and message that the run would report.
@@ -28,8 +36,8 @@ export const problem = ({ reason, message }: Refusal): Finding => ({ level: 'pro
  * @param listsUnknown whether the workers' allow list is unknown here; if that list could allow the host, the finding
  *   is only a warning
  */
-export const notLetOut = ({ reason, message }: Refusal, listsUnknown: boolean): Finding => ({
-  level: listsUnknown && reason === 'EgressRefused' && isListable(message) ? 'warning' : 'problem',
+export const egressFinding = ({ reason, message }: Refusal, listsUnknown: boolean): Finding => ({
+  level: listsUnknown && reason === 'EgressRefused' && isFixableByAllowList(message) ? 'warning' : 'problem',
   reason,
   message,
 });

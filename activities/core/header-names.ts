@@ -16,7 +16,7 @@ const FRAMING = new Set([
 export type HeaderFault = 'NoName' | 'Framing';
 
 /** Returns why a header name is rejected, or undefined if it is valid. */
-export function headerFault(name: string): HeaderFault | undefined {
+export function checkHeaderName(name: string): HeaderFault | undefined {
   if (!HEADER_NAME.test(name)) return 'NoName';
   return FRAMING.has(name.toLowerCase()) ? 'Framing' : undefined;
 }

@@ -10,15 +10,15 @@ const MAX_CODINGS = 3;
 /**
  * Reads up to 1 MiB of a response body as decompressed text. Returns a short description if it cannot be decompressed.
  */
-export async function readText({ body, headers }: Dispatcher.ResponseData): Promise<string> {
+export async function readResponseText({ body, headers }: Dispatcher.ResponseData): Promise<string> {
   const raw = await readUpTo(MAX_BODY_BYTES, body as AsyncIterable<Buffer>);
-  const codings = codingsOf(headers['content-encoding']);
+  const codings = parseCodings(headers['content-encoding']);
   const bytes = raw.length === 0 ? raw : await decompress(raw, codings);
   if (bytes === undefined) return `[${raw.length} bytes, ${codings.join(', ')}]`;
-  return decoderFor(single(headers['content-type'])).decode(bytes);
+  return decoderFor(firstHeaderValue(headers['content-type'])).decode(bytes);
 }
 
-export const single = (value: string | string[] | undefined): string | undefined =>
+export const firstHeaderValue = (value: string | string[] | undefined): string | undefined =>
   Array.isArray(value) ? value[0] : value;
 
 async function readUpTo(limit: number, chunks: AsyncIterable<Buffer>): Promise<Buffer> {
@@ -33,7 +33,7 @@ async function readUpTo(limit: number, chunks: AsyncIterable<Buffer>): Promise<B
 }
 
 /** Returns the content encodings in the order they were applied. */
-const codingsOf = (value: string | string[] | undefined): string[] =>
+const parseCodings = (value: string | string[] | undefined): string[] =>
   [value ?? []]
     .flat()
     .flatMap((text) => text.toLowerCase().split(','))
@@ -45,7 +45,7 @@ async function decompress(bytes: Buffer, codings: readonly string[]): Promise<Bu
   if (codings.length > MAX_CODINGS) return undefined;
   let plain = bytes;
   for (const coding of [...codings].reverse()) {
-    const decoder = decompressorOf(coding, plain);
+    const decoder = createDecompressor(coding, plain);
     if (decoder === undefined) return undefined;
     decoder.end(plain);
     try {
@@ -58,7 +58,7 @@ async function decompress(bytes: Buffer, codings: readonly string[]): Promise<Bu
 }
 
 /** A body that was truncated at the limit still yields the part that was read. */
-function decompressorOf(coding: string, bytes: Buffer) {
+function createDecompressor(coding: string, bytes: Buffer) {
   const options = { finishFlush: constants.Z_SYNC_FLUSH };
   switch (coding) {
     case 'gzip':

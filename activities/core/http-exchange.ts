@@ -3,9 +3,9 @@ import type { Dispatcher } from 'undici';
 import type { TraceRequest } from '../../api/core/trace-context.js';
 import { withBoundedSignal } from './bounded-signal.js';
 import type { EgressPolicy } from './egress.js';
-import { readText } from './http-body.js';
-import { faultOf, isSilentEnd, SPEAKS_TLS } from './http-faults.js';
-import type { Fault } from './http-faults.js';
+import { readResponseText } from './http-body.js';
+import { classifyHttpError, isClosedWithoutResponse, SPEAKS_TLS } from './http-faults.js';
+import type { HttpFault } from './http-faults.js';
 
 /** A request that is ready to be sent. */
 export interface OutgoingRequest {
@@ -18,10 +18,10 @@ export interface OutgoingRequest {
 }
 
 /** The result of one HTTP request. */
-export type Exchange =
+export type HttpExchange =
   | { kind: 'answered'; status: number; headers: Dispatcher.ResponseData['headers']; text: string }
   /** No usable response. `sent` is true if the server may have received the request. */
-  | ({ kind: 'broken'; sent: boolean; status?: number } & Fault)
+  | ({ kind: 'broken'; sent: boolean; status?: number } & HttpFault)
   /** The signal was aborted. */
   | { kind: 'aborted'; sent: boolean; status?: number };
 
@@ -29,7 +29,7 @@ export type Exchange =
 const PROBE_MS = 3000;
 
 /** Dependencies for sending outbound requests. */
-export interface Outgoing {
+export interface OutboundDeps {
   egress: EgressPolicy;
   traceRequest: TraceRequest;
 }
@@ -39,11 +39,11 @@ export interface Outgoing {
  * pooled connection that the server has just closed, it would be unclear whether the request was received. Never
  * throws.
  */
-export function exchange(
+export function sendHttpRequest(
   request: OutgoingRequest,
-  { egress, traceRequest }: Outgoing,
+  { egress, traceRequest }: OutboundDeps,
   signal: AbortSignal,
-): Promise<Exchange> {
+): Promise<HttpExchange> {
   const { method, url } = request;
   return traceRequest({ method, server: url.origin }, async (traceHeaders, answered) => {
     // Trace headers set by the action take precedence.
@@ -58,7 +58,7 @@ async function sendOne(
   request: OutgoingRequest,
   egress: EgressPolicy,
   signal: AbortSignal,
-): Promise<Exchange> {
+): Promise<HttpExchange> {
   let sent = false;
   let status: number | undefined;
   const client = new Client(request.url.origin, {
@@ -81,14 +81,15 @@ async function sendOne(
       signal: abort.signal,
     });
     status = response.statusCode;
-    const text = await readText(response);
+    const text = await readResponseText(response);
     return { kind: 'answered', status, headers: response.headers, text };
   } catch (error) {
     const known = status === undefined ? {} : { status };
     if (signal.aborted) return { kind: 'aborted', sent, ...known };
-    const fault = faultOf(error, { sent });
-    const mute = sent && status === undefined && request.url.protocol === 'http:' && isSilentEnd(error);
-    if (fault === SPEAKS_TLS || (mute && (await speaksTls(request.url, egress, signal)))) {
+    const fault = classifyHttpError(error, { sent });
+    const closedSilently =
+      sent && status === undefined && request.url.protocol === 'http:' && isClosedWithoutResponse(error);
+    if (fault === SPEAKS_TLS || (closedSilently && (await speaksTls(request.url, egress, signal)))) {
       // A TLS server cannot have read the plaintext request.
       return { kind: 'broken', ...SPEAKS_TLS, sent: false };
     }

@@ -3,7 +3,7 @@ import { EgressRefused } from './egress.js';
 import { printable } from '../../api/core/text.js';
 
 /** Why a request got no usable response. */
-export type BrokenReason =
+export type HttpFaultReason =
   | 'EgressRefused'
   | 'InvalidRequest'
   | 'InvalidResponse'
@@ -12,8 +12,8 @@ export type BrokenReason =
   | 'ConnectionLost';
 
 /** A classified HTTP client error. */
-export interface Fault {
-  reason: BrokenReason;
+export interface HttpFault {
+  reason: HttpFaultReason;
   detail: string;
 }
 
@@ -38,7 +38,7 @@ const CERTIFICATE_HINT =
 const QUOTED_CHARACTERS = 60;
 
 /** Reported when a server responds to a plaintext request with TLS. */
-export const SPEAKS_TLS: Fault = {
+export const SPEAKS_TLS: HttpFault = {
   reason: 'InvalidResponse',
   detail: 'the server speaks TLS on this port; use https in the URL',
 };
@@ -47,7 +47,7 @@ export const SPEAKS_TLS: Fault = {
  * Classifies an error by inspecting its whole cause chain. A parser error may have no code, and the relevant error may
  * be wrapped in another.
  */
-export function faultOf(error: unknown, { sent }: { sent: boolean }): Fault {
+export function classifyHttpError(error: unknown, { sent }: { sent: boolean }): HttpFault {
   const chain = causesOf(error);
   const inner = chain.at(-1);
   const detail = inner instanceof Error ? inner.message || (codeOf(inner) ?? inner.name) : String(inner);
@@ -59,15 +59,16 @@ export function faultOf(error: unknown, { sent }: { sent: boolean }): Fault {
 }
 
 /** Whether the TLS handshake failed because the server does not use TLS. */
-export const meetsNoTls = (error: unknown): boolean =>
+export const isNonTlsServerError = (error: unknown): boolean =>
   causesOf(error).some(
-    (link) => NO_TLS.test(codeOf(link) ?? '') || (link instanceof Error && NO_TLS_WORDS.test(link.message)),
+    (link) =>
+      NO_TLS.test(codeOf(link) ?? '') || (link instanceof Error && NO_TLS_MESSAGES.test(link.message)),
   );
 
-export const isSilentEnd = (error: unknown): boolean =>
+export const isClosedWithoutResponse = (error: unknown): boolean =>
   causesOf(error).some((link) => ['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE'].includes(codeOf(link) ?? ''));
 
-function knownFault(error: unknown, detail: string): Fault | undefined {
+function knownFault(error: unknown, detail: string): HttpFault | undefined {
   if (error instanceof EgressRefused) return { reason: 'EgressRefused', detail: error.message };
   const code = codeOf(error) ?? '';
   if (code === 'UND_ERR_INVALID_ARG') return { reason: 'InvalidRequest', detail };
@@ -85,7 +86,7 @@ function knownFault(error: unknown, detail: string): Fault | undefined {
   return undefined;
 }
 
-function notHttp(error: Error): Fault {
+function notHttp(error: Error): HttpFault {
   const { data } = error as { data?: unknown };
   const text = Buffer.isBuffer(data) ? data.toString('latin1') : typeof data === 'string' ? data : '';
   // A TLS alert record, which is how a TLS server responds to a plaintext request.
@@ -104,10 +105,10 @@ function notHttp(error: Error): Fault {
 const NO_TLS =
   /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|RECORD_LAYER_FAILURE|UNEXPECTED_MESSAGE|HTTP_REQUEST/;
 /** The messages of the same errors, for clients that replace the code with their own. */
-const NO_TLS_WORDS =
+const NO_TLS_MESSAGES =
   /SSL routines:[^:]*:(wrong version number|packet length too long|record layer failure|unexpected message|http request)/i;
 
-function tlsFault(error: unknown, code: string): Fault {
+function tlsFault(error: unknown, code: string): HttpFault {
   const { reason, message } = error as { reason?: unknown; message?: string };
   if (NO_TLS.test(code)) {
     return {
@@ -116,10 +117,10 @@ function tlsFault(error: unknown, code: string): Fault {
         'the server does not speak TLS on this port; use http in the URL, or the port that serves https',
     };
   }
-  const said =
+  const cause =
     typeof reason === 'string' ? reason : (/SSL routines:[^:]*:([^:]+)/.exec(message ?? '')?.[1] ?? code);
   return {
     reason: 'TLSError',
-    detail: `the TLS handshake failed (${said}); check which TLS versions and certificates the server requires`,
+    detail: `the TLS handshake failed (${cause}); check which TLS versions and certificates the server requires`,
   };
 }

@@ -25,7 +25,7 @@ export function createIdentityCheck(): ConfirmIdentity {
   const confirmed = new LRUCache<string, true>({ max: MAX_ACCOUNTS, ttl: CONFIRMED_MS });
   return async (kube, user, signal) => {
     if (confirmed.has(user)) return undefined;
-    const who = await whoIs(kube, user, signal);
+    const who = await fetchUsername(kube, user, signal);
     if (who !== user) {
       return `tried to impersonate ${user}, but the API server authenticated the request as ${who ?? 'nobody'}; a proxy between the worker and the API server drops impersonation headers, so nothing was done`;
     }
@@ -40,12 +40,12 @@ export function createIdentityCheck(): ConfirmIdentity {
  *
  * Requests throw KubeError `ImpersonationLost` if the API server sees a different user.
  */
-export function confirmed(
+export function withIdentityCheck(
   kube: KubeClient,
   user: string,
   { confirm, signal }: { confirm: ConfirmIdentity; signal: AbortSignal },
 ): KubeClient {
-  const sure = async (): Promise<void> => {
+  const assertIdentity = async (): Promise<void> => {
     const lost = await confirm(kube, user, signal);
     if (lost !== undefined) throw new KubeError(lost, { code: 422, reason: 'ImpersonationLost' });
   };
@@ -53,24 +53,28 @@ export function confirmed(
     server: kube.server,
     now: () => kube.now(),
     resolve: (...call) => kube.resolve(...call),
-    get: async (...call) => (await sure(), kube.get(...call)),
-    list: async (...call) => (await sure(), kube.list(...call)),
-    create: async (...call) => (await sure(), kube.create(...call)),
-    replace: async (...call) => (await sure(), kube.replace(...call)),
-    patch: async (...call) => (await sure(), kube.patch(...call)),
-    delete: async (...call) => (await sure(), kube.delete(...call)),
+    get: async (...call) => (await assertIdentity(), kube.get(...call)),
+    list: async (...call) => (await assertIdentity(), kube.list(...call)),
+    create: async (...call) => (await assertIdentity(), kube.create(...call)),
+    replace: async (...call) => (await assertIdentity(), kube.replace(...call)),
+    patch: async (...call) => (await assertIdentity(), kube.patch(...call)),
+    delete: async (...call) => (await assertIdentity(), kube.delete(...call)),
     async *watch(...call) {
-      await sure();
+      await assertIdentity();
       yield* kube.watch(...call);
     },
-    raw: async (...call) => (await sure(), kube.raw(...call)),
-    text: async (...call) => (await sure(), kube.text(...call)),
+    raw: async (...call) => (await assertIdentity(), kube.raw(...call)),
+    text: async (...call) => (await assertIdentity(), kube.text(...call)),
     as: (who) => kube.as(who),
     behind: (path, options) => kube.behind(path, options),
   };
 }
 
-async function whoIs(kube: KubeClient, user: string, signal: AbortSignal): Promise<string | undefined> {
+async function fetchUsername(
+  kube: KubeClient,
+  user: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   try {
     const review = await kube.raw<{ status?: { userInfo?: { username?: string } } }>({
       method: 'POST',

@@ -1,4 +1,4 @@
-import { NO_TEXT_HINT } from '../../api/core/yaml-hints.js';
+import { QUOTE_STRING_HINT } from '../../api/core/yaml-hints.js';
 import { isRetryable } from '../../kube/error.js';
 import type { KubeError } from '../../kube/error.js';
 import type { PermanentFailure, RetryableFailure } from './attempt-failure.js';
@@ -67,7 +67,7 @@ function explainSchemaFault({ code, message }: KubeError): string {
   if (/unknown field|field not declared in schema/.test(message)) {
     return `${message}; correct the spelling, or remove the field`;
   }
-  return /of type string|expected string/.test(message) ? `${message}; ${NO_TEXT_HINT}` : message;
+  return /of type string|expected string/.test(message) ? `${message}; ${QUOTE_STRING_HINT}` : message;
 }
 
 /** How messages refer to the identity used on another cluster. */

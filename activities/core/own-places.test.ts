@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { ownPlaces } from './own-places.js';
+import { listOwnEndpoints } from './own-places.js';
 
-const listed = (options: Partial<Parameters<typeof ownPlaces>[0]>): string[] =>
-  ownPlaces({ temporal: 'temporal.example:17233', workerPorts: [], never: [], ...options }).map(
+const listed = (options: Partial<Parameters<typeof listOwnEndpoints>[0]>): string[] =>
+  listOwnEndpoints({ temporal: 'temporal.example:17233', workerPorts: [], never: [], ...options }).map(
     ({ host, port }) => `${host}:${port}`,
   );
 

@@ -1,7 +1,7 @@
-import { readPlace, THIS_MACHINE } from './places.js';
-import type { Place } from './places.js';
+import { parseEndpoint, THIS_MACHINE } from './places.js';
+import type { ProtectedEndpoint } from './places.js';
 
-type Address = Pick<Place, 'host' | 'port'>;
+type Address = Pick<ProtectedEndpoint, 'host' | 'port'>;
 
 /** Drover's own endpoints, as far as the worker knows them. */
 export interface OwnEndpoints {
@@ -26,8 +26,13 @@ const UI_PORTS = [8233, 8080];
  *
  * @throws Error if `temporal` is not `HOST:PORT`
  */
-export function ownPlaces({ temporal, temporalUi, workerPorts, never }: OwnEndpoints): Place[] {
-  const frontend = readPlace(temporal);
+export function listOwnEndpoints({
+  temporal,
+  temporalUi,
+  workerPorts,
+  never,
+}: OwnEndpoints): ProtectedEndpoint[] {
+  const frontend = parseEndpoint(temporal);
   if (frontend === undefined) {
     throw new Error(`the Temporal address ${JSON.stringify(temporal)} is not in the form HOST:PORT`);
   }
@@ -37,6 +42,6 @@ export function ownPlaces({ temporal, temporalUi, workerPorts, never }: OwnEndpo
     ...[port, ...FRONTEND_PORTS].map((at) => ({ host, port: at, what: "Temporal's frontend" })),
     ...uis.map((ui) => ({ ...ui, what: "Temporal's Web UI" })),
     ...workerPorts.map((at) => ({ host: THIS_MACHINE, port: at, what: 'a port of the worker' })),
-    ...never.map((place) => ({ ...place, what: 'an endpoint of Drover (DROVER_EGRESS_NEVER)' })),
+    ...never.map((endpoint) => ({ ...endpoint, what: 'an endpoint of Drover (DROVER_EGRESS_NEVER)' })),
   ];
 }

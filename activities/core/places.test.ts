@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { readPlace } from './places.js';
+import { parseEndpoint } from './places.js';
 
-describe('readPlace', () => {
+describe('parseEndpoint', () => {
   it.each([
     ['temporal-frontend.temporal:7233', 'temporal-frontend.temporal', 7233],
     ['Temporal:07233', 'temporal', 7233],
@@ -12,7 +12,7 @@ describe('readPlace', () => {
     ['[fd00::/8]:7243', 'fd00::/8', 7243],
     ['https://ui.example.org', 'ui.example.org', 443],
     ['http://UI.example.org.:8233/namespaces', 'ui.example.org', 8233],
-  ])('parses %s', (text, host, port) => expect(readPlace(text)).toEqual({ host, port }));
+  ])('parses %s', (text, host, port) => expect(parseEndpoint(text)).toEqual({ host, port }));
 
   it.each([
     '',
@@ -26,5 +26,5 @@ describe('readPlace', () => {
     'ftp://x',
     'http://',
     'a/b:80',
-  ])('rejects %s', (text) => expect(readPlace(text)).toBeUndefined());
+  ])('rejects %s', (text) => expect(parseEndpoint(text)).toBeUndefined());
 });

@@ -5,10 +5,17 @@
 import { networkInterfaces } from 'node:os';
 import { LRUCache } from 'lru-cache';
 import ipaddr from 'ipaddr.js';
-import { hostOf, isTranslatedUnknown, matchesHost, normalHost, portOf, readAddress } from './addresses.js';
-import type { Address, Resolve } from './addresses.js';
+import {
+  hostOf,
+  hasUnknownTranslation,
+  matchesHost,
+  normalizeHost,
+  portOf,
+  parseIpAddress,
+} from './addresses.js';
+import type { Address, HostResolver } from './addresses.js';
 
-export interface Place {
+export interface ProtectedEndpoint {
   /** A name, `*.domain`, an address, a CIDR, or {@link THIS_MACHINE}. */
   host: string;
   port: number;
@@ -16,14 +23,14 @@ export interface Place {
   what: string;
 }
 
-export interface Places {
+export interface EndpointMatcher {
   /**
    * Returns the matching endpoint, or undefined.
    *
-   * @param host normalized with {@link normalHost}
+   * @param host normalized with {@link normalizeHost}
    * @param address an address of that host, if known
    */
-  at(host: string, port: number, address?: Address): Place | undefined;
+  at(host: string, port: number, address?: Address): ProtectedEndpoint | undefined;
   /** Resolves the endpoints' host names, unless that was done recently. Never throws. */
   refresh(): Promise<void>;
 }
@@ -37,52 +44,55 @@ const FRESH_MS = 5000;
 const REMEMBERED_MS = 10 * 60_000;
 const MAX_REMEMBERED = 4096;
 /** An unresponsive DNS server must not delay a failover. */
-const PATIENCE_MS = 1000;
+const DNS_TIMEOUT_MS = 1000;
 
-export function createPlaces(places: readonly Place[], resolve: Resolve): Places {
-  const named = places.map((place) => ({ place, name: normalHost(place.host) }));
+export function createEndpointMatcher(
+  endpoints: readonly ProtectedEndpoint[],
+  resolve: HostResolver,
+): EndpointMatcher {
+  const named = endpoints.map((place) => ({ place, name: normalizeHost(place.host) }));
   const fixed = named.flatMap(({ place, name }) => {
-    const address = readAddress(name);
+    const address = parseIpAddress(name);
     return address === undefined ? [] : [{ place, address }];
   });
   const ranges = named.flatMap(({ place, name }) =>
     ipaddr.isValidCIDR(name) ? [{ place, cidr: ipaddr.parseCIDR(name) }] : [],
   );
   const toResolve = named.filter(
-    ({ name }) => readAddress(name) === undefined && !ipaddr.isValidCIDR(name) && !name.startsWith('*.'),
+    ({ name }) => parseIpAddress(name) === undefined && !ipaddr.isValidCIDR(name) && !name.startsWith('*.'),
   );
-  const ports = new Map(places.map((place) => [place.port, place]));
-  const seen = new LRUCache<string, { place: Place; address: Address }>({
+  const ports = new Map(endpoints.map((place) => [place.port, place]));
+  const seen = new LRUCache<string, { place: ProtectedEndpoint; address: Address }>({
     max: MAX_REMEMBERED,
     ttl: REMEMBERED_MS,
   });
-  let looked: { at: number; done: Promise<void> } | undefined;
+  let lastLookup: { at: number; done: Promise<void> } | undefined;
 
-  async function look(): Promise<void> {
+  async function resolveNames(): Promise<void> {
     await Promise.all(
       toResolve.map(async ({ place, name }) => {
         const found = await resolve(name).catch(() => []);
         for (const { address: text } of found) {
-          const address = readAddress(text);
+          const address = parseIpAddress(text);
           if (address !== undefined) seen.set(`${address.toString()}:${place.port}`, { place, address });
         }
       }),
     );
   }
 
-  function byAddress(address: Address, port: number): Place | undefined {
+  function byAddress(address: Address, port: number): ProtectedEndpoint | undefined {
     const onPort = ports.get(port);
     if (onPort === undefined) return undefined;
     // The address could be translated to any endpoint on this port.
-    if (isTranslatedUnknown(address)) return onPort;
+    if (hasUnknownTranslation(address)) return onPort;
     const own = ownAddresses();
-    const here = isHere(address, own);
-    const isIt = (entry: { place: Place; address: Address }): boolean =>
+    const isLocal = isLocalAddress(address, own);
+    const matches = (entry: { place: ProtectedEndpoint; address: Address }): boolean =>
       entry.place.port === port &&
-      (entry.address.toString() === address.toString() || (here && isHere(entry.address, own)));
+      (entry.address.toString() === address.toString() || (isLocal && isLocalAddress(entry.address, own)));
     return (
-      fixed.find(isIt)?.place ??
-      [...seen.values()].find(isIt)?.place ??
+      fixed.find(matches)?.place ??
+      [...seen.values()].find(matches)?.place ??
       ranges.find(
         ({ place, cidr: [network, bits] }) =>
           place.port === port && network.kind() === address.kind() && address.match(network, bits),
@@ -98,12 +108,12 @@ export function createPlaces(places: readonly Place[], resolve: Resolve): Places
     },
     async refresh() {
       if (toResolve.length === 0) return;
-      if (looked === undefined || Date.now() - looked.at > FRESH_MS) {
-        looked = { at: Date.now(), done: look() };
+      if (lastLookup === undefined || Date.now() - lastLookup.at > FRESH_MS) {
+        lastLookup = { at: Date.now(), done: resolveNames() };
       }
       let timer: NodeJS.Timeout | undefined;
-      const patience = new Promise<void>((end) => (timer = setTimeout(end, PATIENCE_MS)));
-      await Promise.race([looked.done, patience]);
+      const timeout = new Promise<void>((end) => (timer = setTimeout(end, DNS_TIMEOUT_MS)));
+      await Promise.race([lastLookup.done, timeout]);
       clearTimeout(timer);
     },
   };
@@ -112,17 +122,17 @@ export function createPlaces(places: readonly Place[], resolve: Resolve): Places
 /** Not cached, because a machine's addresses can change while the process runs. */
 function ownAddresses(): Set<string> {
   const all = Object.values(networkInterfaces()).flatMap((list) => list ?? []);
-  return new Set(all.map(({ address }) => readAddress(address)?.toString() ?? address));
+  return new Set(all.map(({ address }) => parseIpAddress(address)?.toString() ?? address));
 }
 
 /**
  * Loopback addresses count as this machine. So does the unspecified address, which operating systems connect to
  * locally.
  */
-const isHere = (address: Address, own: ReadonlySet<string>): boolean =>
+const isLocalAddress = (address: Address, own: ReadonlySet<string>): boolean =>
   ['loopback', 'unspecified'].includes(address.range()) || own.has(address.toString());
 
-const PLACE_SYNTAX = /^(?<host>\[[^\]]+\]|[^:[\]]+):(?<port>\d{1,5})$/;
+const ENDPOINT_SYNTAX = /^(?<host>\[[^\]]+\]|[^:[\]]+):(?<port>\d{1,5})$/;
 
 /**
  * Parses an http or https URL, or `HOST:PORT` where the host is a name, `*.domain`, an IP address (IPv6 in brackets) or
@@ -130,15 +140,15 @@ const PLACE_SYNTAX = /^(?<host>\[[^\]]+\]|[^:[\]]+):(?<port>\d{1,5})$/;
  *
  * @returns undefined if the text has none of these forms
  */
-export function readPlace(text: string): Pick<Place, 'host' | 'port'> | undefined {
+export function parseEndpoint(text: string): Pick<ProtectedEndpoint, 'host' | 'port'> | undefined {
   if (/^https?:\/\//i.test(text)) {
     const url = URL.canParse(text) ? new URL(text) : undefined;
     return url && { host: hostOf(url), port: portOf(url) };
   }
-  const { host = '', port = '' } = PLACE_SYNTAX.exec(text)?.groups ?? {};
-  const name = normalHost(host);
+  const { host = '', port = '' } = ENDPOINT_SYNTAX.exec(text)?.groups ?? {};
+  const name = normalizeHost(host);
   const isHost =
-    readAddress(name) !== undefined ||
+    parseIpAddress(name) !== undefined ||
     ipaddr.isValidCIDR(name) ||
     /^(\*\.)?[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?$/.test(name);
   const number = Number(port);

@@ -1,6 +1,6 @@
 import { Context } from '@temporalio/activity';
 import type { ActivityCancellationDetails } from '@temporalio/common';
-import { startTimer } from '../../kube/long-timer.js';
+import { startLongTimer } from '../../kube/long-timer.js';
 import { StaleAttempt } from './abort.js';
 import type { AbortReason } from './abort.js';
 import type { Heartbeats } from './heartbeats.js';
@@ -9,7 +9,7 @@ import type { Heartbeats } from './heartbeats.js';
 const DEFAULT_HEARTBEAT_TIMEOUT_MS = 8000;
 
 /** Sends the heartbeats of one attempt and signals when it must end early. */
-export interface Pulse {
+export interface AttemptMonitor {
   /** Aborted with an {@link AbortReason}. */
   signal: AbortSignal;
   /** When the attempt times out, in Unix milliseconds. */
@@ -25,11 +25,11 @@ export interface Pulse {
  * Sends heartbeats with `details()` (S3.10), and combines cancellation, timeout, shutdown and pause into one signal.
  * Must be called inside an activity. Call `stop` when the attempt ends.
  */
-export function startPulse(options: {
+export function startAttemptMonitor(options: {
   timeoutMs: number;
   details: () => unknown;
   heartbeats: Heartbeats;
-}): Pulse {
+}): AttemptMonitor {
   const context = Context.current();
   const limit = context.info.heartbeatTimeoutMs ?? DEFAULT_HEARTBEAT_TIMEOUT_MS;
   const controller = new AbortController();
@@ -41,7 +41,7 @@ export function startPulse(options: {
   // sleeps.
   let last = { wall: Date.now(), monotonic: performance.now() };
   let stale = false;
-  const look = (): boolean => {
+  const checkStale = (): boolean => {
     const now = { wall: Date.now(), monotonic: performance.now() };
     stale ||= now.wall - last.wall > limit || now.monotonic - last.monotonic > limit;
     last = now;
@@ -53,46 +53,46 @@ export function startPulse(options: {
   const pauseMs = (): number => Math.min(heartbeats.intervalMs(), limit / 3);
   const ended = heartbeats.begin();
   const beat = (): void => {
-    if (look()) {
+    if (checkStale()) {
       abort('shutdown');
       return;
     }
     context.heartbeat(options.details());
-    heart = setTimeout(beat, pauseMs());
+    heartbeatTimer = setTimeout(beat, pauseMs());
   };
-  let heart = setTimeout(beat, pauseMs());
-  const endTimeout = startTimer(options.timeoutMs, () => abort('timeout'));
-  const onCancel = (): void => abort(reasonOf(context.cancellationDetails));
+  let heartbeatTimer = setTimeout(beat, pauseMs());
+  const endTimeout = startLongTimer(options.timeoutMs, () => abort('timeout'));
+  const onCancel = (): void => abort(toAbortReason(context.cancellationDetails));
   context.cancellationSignal.addEventListener('abort', onCancel, { once: true });
   if (context.cancellationSignal.aborted) onCancel();
 
-  const pulse: Pulse = {
+  const monitor: AttemptMonitor = {
     signal: controller.signal,
     deadline: Date.now() + options.timeoutMs,
     effectBegan: false,
     beforeEffect() {
-      if (look()) {
+      if (checkStale()) {
         throw new StaleAttempt(
           `this process stalled for more than ${limit} ms; another attempt may have taken over`,
         );
       }
-      pulse.effectBegan = true;
+      monitor.effectBegan = true;
     },
     stop() {
       ended();
-      clearTimeout(heart);
+      clearTimeout(heartbeatTimer);
       endTimeout();
       context.cancellationSignal.removeEventListener('abort', onCancel);
     },
   };
-  return pulse;
+  return monitor;
 }
 
 /**
  * An attempt that Temporal has abandoned must leave the effect to the next attempt, even if cancellation was also
  * requested.
  */
-function reasonOf(details: ActivityCancellationDetails | undefined): AbortReason {
+function toAbortReason(details: ActivityCancellationDetails | undefined): AbortReason {
   if (details?.notFound === true || details?.timedOut === true) return 'shutdown';
   if (details?.cancelRequested === true) return 'cancelled';
   if (details?.paused === true || details?.reset === true) return 'paused';

@@ -47,7 +47,7 @@ export async function readSecretKey(
   const where = `Secret ${namespace}/${ref.name}`;
   if (secret === undefined) return notFound(`${where}, ${what}, does not exist; create it`);
   const hosts = secret.metadata.annotations?.[ANNOTATIONS.allowedHosts];
-  if (host !== undefined && hosts !== undefined && !namesHost(hosts, host)) {
+  if (host !== undefined && hosts !== undefined && !listIncludesHost(hosts, host)) {
     return {
       kind: 'failed',
       reason: 'SecretHostRefused',
@@ -70,7 +70,7 @@ export async function readSecretKey(
   };
 }
 
-const namesHost = (list: string, host: string): boolean =>
+const listIncludesHost = (list: string, host: string): boolean =>
   list.split(',').some((name) => matchesHost(name.trim().toLowerCase(), host.toLowerCase()));
 
 const notFound = (message: string): PermanentFailure => ({

@@ -1,19 +1,19 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { encryptForHub } from '../../api/migration/hub-key.js';
-import { openVoucher, Refused } from '../../api/migration/voucher.js';
+import { verifyMigrationToken, MigrationRejectedError } from '../../api/migration/voucher.js';
 import type { KubeClient } from '../../kube/client.js';
-import { createErrorJudge } from '../../components/migration/shared/step-errors.js';
-import { readVoucherKeys } from '../../components/migration/shared/voucher-keys.js';
-import { stepActivity } from '../../components/migration/shared/step-activity.js';
+import { createStepErrorClassifier } from '../../components/migration/shared/step-errors.js';
+import { readMigrationTokenKeys } from '../../components/migration/shared/voucher-keys.js';
+import { createStepActivity } from '../../components/migration/shared/step-activity.js';
 import {
-  READING_STEPS,
+  READ_ONLY_STEPS,
   type GlobalSteps,
-  type Handlers,
-  type Task,
+  type StepHandlers,
+  type MigrationTask,
 } from '../../workflows/migration/contract-steps.js';
 import { checkHubs } from './check-hubs.js';
 import { issueCredential, revokeCredential } from './credential.js';
-import type { GlobalContext } from './global-hub.js';
+import type { GlobalHubContext } from './global-hub.js';
 import { lookUpHolders } from './holders.js';
 
 /** Dependencies of the worker's migration activities. */
@@ -31,7 +31,7 @@ export interface MigrationDeps {
 }
 
 /** The steps that run against the global hub. */
-export const GLOBAL_STEPS: Handlers<GlobalSteps, GlobalContext> = {
+export const GLOBAL_STEPS: StepHandlers<GlobalSteps, GlobalHubContext> = {
   checkHubs,
   lookUpHolders,
   issueCredential,
@@ -41,14 +41,17 @@ export const GLOBAL_STEPS: Handlers<GlobalSteps, GlobalContext> = {
 /** Creates one activity per step. Every activity requires a valid signed token (M8.4). */
 export function createMigrationActivities(deps: MigrationDeps): object {
   const { namespace } = deps;
-  const judge = createErrorJudge({ now: Date.now, isFinal: (error) => error instanceof Refused });
+  const classifyError = createStepErrorClassifier({
+    now: Date.now,
+    isFinal: (error) => error instanceof MigrationRejectedError,
+  });
   const activities = Object.entries(GLOBAL_STEPS).map(([name, step]) => {
-    const activity = stepActivity(async (task: Task | undefined, { workflowId, signal }) => {
-      const kube = actingClient(deps);
-      const { signer, publicKeys } = await readVoucherKeys(deps.kube, { namespace });
-      const run = openVoucher(task?.voucher, { publicKeys, workflowId, now: kube.now() });
-      if (run.operation === 'Preflight' && !READING_STEPS.includes(name))
-        throw new Refused('a preflight check cannot make changes');
+    const activity = createStepActivity(async (task: MigrationTask | undefined, { workflowId, signal }) => {
+      const kube = impersonatingClient(deps);
+      const { signer, publicKeys } = await readMigrationTokenKeys(deps.kube, { namespace });
+      const run = verifyMigrationToken(task?.voucher, { publicKeys, workflowId, now: kube.now() });
+      if (run.operation === 'Preflight' && !READ_ONLY_STEPS.includes(name))
+        throw new MigrationRejectedError('a preflight check cannot make changes');
       return step(
         {
           kube,
@@ -60,17 +63,17 @@ export function createMigrationActivities(deps: MigrationDeps): object {
         },
         task as never,
       );
-    }, judge);
+    }, classifyError);
     return [name, activity] as const;
   });
   return Object.fromEntries(activities);
 }
 
-function actingClient({ kube, account, controllerIdentity }: MigrationDeps): KubeClient {
+function impersonatingClient({ kube, account, controllerIdentity }: MigrationDeps): KubeClient {
   if (account !== undefined)
     return kube.as({ user: `system:serviceaccount:${account.namespace}:${account.name}` });
   if (controllerIdentity) return kube;
-  throw new Refused(
+  throw new MigrationRejectedError(
     'no ServiceAccount is configured for migrations; start it with --migration-service-account',
   );
 }

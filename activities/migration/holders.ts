@@ -1,17 +1,17 @@
 /** Determines whether another migration still needs the objects that carry its mark (M1.6, M2.5). */
 import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
-import { MARK, MIGRATION } from '../../api/migration/names.js';
-import { readResults } from '../../api/migration/results.js';
+import { MIGRATION_MARK, MIGRATION } from '../../api/migration/names.js';
+import { parseClusterResults } from '../../api/migration/results.js';
 import type { Migration } from '../../api/migration/schema.js';
-import { isEndPhase, isPending, namesWhere } from '../../api/migration/stages.js';
-import { makeStatement } from '../../api/migration/voucher.js';
+import { isMigrationEndPhase, hasPendingWork, clusterNamesWhere } from '../../api/migration/stages.js';
+import { signStatement } from '../../api/migration/voucher.js';
 import { listPages } from '../../kube/pages.js';
-import type { GlobalSteps, Objection } from '../../workflows/migration/contract-steps.js';
-import type { GlobalContext } from './global-hub.js';
+import type { GlobalSteps, ValidationObjection } from '../../workflows/migration/contract-steps.js';
+import type { GlobalHubContext } from './global-hub.js';
 import { requirePhase } from './require-phase.js';
 
 /** Another migration that owns an object. */
-interface Holder {
+interface OwningMigration {
   /** Display name, for messages. */
   name: string;
   isLive: boolean;
@@ -20,10 +20,10 @@ interface Holder {
 }
 
 /** Finds a migration by UID. Returns undefined if it has been deleted and its lock is released. */
-export async function findHolder(
-  { kube, namespace }: GlobalContext,
+export async function findOwningMigration(
+  { kube, namespace }: GlobalHubContext,
   uid: string,
-): Promise<Holder | undefined> {
+): Promise<OwningMigration | undefined> {
   for await (const { items } of listPages<Migration>(kube, MIGRATION)) {
     const found = items.find(({ metadata }) => metadata.uid === uid);
     if (found === undefined) continue;
@@ -35,12 +35,12 @@ export async function findHolder(
     });
     return {
       name: `migration ${metadata.namespace}/${metadata.name}`,
-      isLive: !isEndPhase(status?.phase),
-      pending: namesWhere(readResults(results?.data), isPending),
+      isLive: !isMigrationEndPhase(status?.phase),
+      pending: clusterNamesWhere(parseClusterResults(results?.data), hasPendingWork),
     };
   }
-  const locks = await kube.list(HUB_KINDS.lease, { namespace, labelSelector: MARK });
-  const isLocked = locks.items.some(({ metadata }) => metadata.labels?.[MARK] === uid);
+  const locks = await kube.list(HUB_KINDS.lease, { namespace, labelSelector: MIGRATION_MARK });
+  const isLocked = locks.items.some(({ metadata }) => metadata.labels?.[MIGRATION_MARK] === uid);
   return isLocked
     ? { name: `the run of the deleted migration ${uid}`, isLive: true, pending: [] }
     : undefined;
@@ -48,16 +48,16 @@ export async function findHolder(
 
 /** Splits claims into those that are still held and those that may be taken over. */
 export async function lookUpHolders(
-  context: GlobalContext,
+  context: GlobalHubContext,
   { claims }: { claims: Record<string, string> },
 ): Promise<ReturnType<GlobalSteps['lookUpHolders']>> {
   // A preflight check has no migration object and cannot claim clusters. The status may lag slightly behind the run.
   if (context.run.operation !== 'Preflight') await requirePhase(context, 'Validating', { or: 'Pending' });
-  const holders = new Map<string, Holder | undefined>();
-  const objections: Objection[] = [];
+  const holders = new Map<string, OwningMigration | undefined>();
+  const objections: ValidationObjection[] = [];
   const abandoned: Record<string, string> = {};
   for (const [cluster, uid] of Object.entries(claims)) {
-    if (!holders.has(uid)) holders.set(uid, await findHolder(context, uid));
+    if (!holders.has(uid)) holders.set(uid, await findOwningMigration(context, uid));
     const holder = holders.get(uid);
     if (holder === undefined || !(holder.isLive || holder.pending.includes(cluster)))
       abandoned[cluster] = uid;
@@ -70,6 +70,6 @@ export async function lookUpHolders(
   }
   return {
     objections,
-    abandoned: makeStatement('abandoned', abandoned, { ...context, now: context.kube.now() }),
+    abandoned: signStatement('abandoned', abandoned, { ...context, now: context.kube.now() }),
   };
 }

@@ -3,8 +3,8 @@
  */
 import { MIGRATION } from '../../api/migration/names.js';
 import type { Migration } from '../../api/migration/schema.js';
-import { Refused } from '../../api/migration/voucher.js';
-import type { GlobalContext } from './global-hub.js';
+import { MigrationRejectedError } from '../../api/migration/voucher.js';
+import type { GlobalHubContext } from './global-hub.js';
 
 type Phase = NonNullable<NonNullable<Migration['status']>['phase']>;
 
@@ -15,12 +15,12 @@ type Phase = NonNullable<NonNullable<Migration['status']>['phase']>;
  * @throws MigrationRejectedError if the migration was deleted or recreated, or is in another phase
  */
 export async function requirePhase(
-  { kube, run }: GlobalContext,
+  { kube, run }: GlobalHubContext,
   phase: Phase,
   { or }: { or?: Phase } = {},
 ): Promise<Migration> {
   const migration = await kube.get<Migration>({ ...MIGRATION, namespace: run.namespace, name: run.name });
   if (migration?.metadata.uid !== run.uid || ![phase, or].includes(migration.status?.phase ?? 'Pending'))
-    throw new Refused(`the migration no longer exists or is not ${phase}`);
+    throw new MigrationRejectedError(`the migration no longer exists or is not ${phase}`);
   return migration;
 }

@@ -6,52 +6,56 @@ import type {
   WriteResult,
   WriteTask,
 } from '../../workflows/placement/contract-activities.js';
-import { vouchResolve } from './authority.js';
-import { claim, releaseClaims } from './claims.js';
-import { writeDecision } from './decision.js';
+import { verifyPlacementResolve } from './authority.js';
+import { claimMaintenanceMode, releaseMaintenanceClaims } from './claims.js';
+import { writePlacementDecision } from './decision.js';
 import type { PlacementDeps } from './deps.js';
-import { writeClusterWork, writeFence } from './fence.js';
-import { reading, writing } from './frame.js';
-import { namesOf, type Hub } from './hub.js';
-import { observe } from './observe.js';
-import { observeCluster } from './observe-cluster.js';
+import { writeClusterWork, writeNetworkFence } from './fence.js';
+import { runPlacementRead, runPlacementWrite } from './frame.js';
+import { drpcObjectNames, type PlacementHubClient } from './hub.js';
+import { observeDrpc } from './observe.js';
+import { observeDrCluster } from './observe-cluster.js';
 import { markPlacement } from './placement-marks.js';
-import { remove } from './remove.js';
-import { readScene } from './scene.js';
-import { newestPrimary } from './store.js';
+import { removePlacementTarget } from './remove.js';
+import { readDrpcContext } from './scene.js';
+import { findNewestPrimary } from './store.js';
 import { failoverIdsOf } from './vrg-facts.js';
-import { adoptVrg, writeNamespace, writeVrg } from './works.js';
+import { adoptVrg, writeNamespaceWork, writeVrgWork } from './works.js';
 
 export function createPlacementActivities(deps: PlacementDeps): PlacementActivities {
   return {
-    'placement.observe': (task) => reading(deps, task, ({ hub, signal }) => observe(hub, task, signal)),
+    'placement.observe': (task) =>
+      runPlacementRead(deps, task, ({ hub, signal }) => observeDrpc(hub, task, signal)),
     'placement.observeCluster': (task) =>
-      reading(deps, task, (stores) =>
-        observeCluster(stores, { name: task.authority.entity.name, listsStore: task.store }),
+      runPlacementRead(deps, task, (stores) =>
+        observeDrCluster(stores, { name: task.authority.entity.name, listsStore: task.store }),
       ),
     'placement.store': (task) =>
-      reading(deps, task, async (stores) => {
+      runPlacementRead(deps, task, async (stores) => {
         const { namespace, name } = task.authority.entity;
-        const { names, drClusters } = await readScene(stores.hub, { namespace, name }, task.site);
-        return storeAnswer(
-          await newestPrimary(stores, { name, vrgNamespace: names.vrgNamespace }, drClusters),
+        const { names, drClusters } = await readDrpcContext(stores.hub, { namespace, name }, task.site);
+        return toStoreAnswer(
+          await findNewestPrimary(stores, { name, vrgNamespace: names.vrgNamespace }, drClusters),
         );
       }),
-    'placement.write': (task) => writing(deps, task, (hub) => write(hub, task)),
+    'placement.write': (task) => runPlacementWrite(deps, task, (hub) => applyMutation(hub, task)),
     'placement.remove': (task) =>
-      writing(deps, task, async (hub) => {
+      runPlacementWrite(deps, task, async (hub) => {
         const { entity, desired } = task.authority;
         const place = { namespace: entity.namespace, name: entity.name };
         if ('s3ProfileName' in desired.spec)
-          return remove(hub, task.target, { names: namesOf(place, ''), placement: '' });
-        const { names } = await readScene(hub, place, task.site);
-        return remove(hub, task.target, { names, placement: desired.spec.placement ?? '' });
+          return removePlacementTarget(hub, task.target, {
+            names: drpcObjectNames(place, ''),
+            placement: '',
+          });
+        const { names } = await readDrpcContext(hub, place, task.site);
+        return removePlacementTarget(hub, task.target, { names, placement: desired.spec.placement ?? '' });
       }),
-    'placement.vouchResolve': (task) => vouchResolve(deps, task),
+    'placement.vouchResolve': (task) => verifyPlacementResolve(deps, task),
   };
 }
 
-function storeAnswer(newest: Awaited<ReturnType<typeof newestPrimary>>): StoreAnswer {
+function toStoreAnswer(newest: Awaited<ReturnType<typeof findNewestPrimary>>): StoreAnswer {
   switch (newest.kind) {
     case 'none':
       return { kind: 'None' };
@@ -79,18 +83,29 @@ function storeAnswer(newest: Awaited<ReturnType<typeof newestPrimary>>): StoreAn
   }
 }
 
-async function write(hub: Hub, { authority, site, mutation, token }: WriteTask): Promise<WriteResult> {
+async function applyMutation(
+  hub: PlacementHubClient,
+  { authority, site, mutation, token }: WriteTask,
+): Promise<WriteResult> {
   const { namespace, name, uid } = authority.entity;
   const place = { namespace, name };
-  const stamped = token ?? '';
-  const scene = () => readScene(hub, place, site);
+  const fencingToken = token ?? '';
+  const scene = () => readDrpcContext(hub, place, site);
   switch (mutation.kind) {
     case 'namespace':
-      return writeNamespace(hub, await readScene(hub, place, site, { isBrief: true }), mutation.cluster);
+      return writeNamespaceWork(
+        hub,
+        await readDrpcContext(hub, place, site, { isBrief: true }),
+        mutation.cluster,
+      );
     case 'vrg':
-      return writeVrg(hub, await scene(), { cluster: mutation.cluster, want: mutation.want, token: stamped });
+      return writeVrgWork(hub, await scene(), {
+        cluster: mutation.cluster,
+        want: mutation.want,
+        token: fencingToken,
+      });
     case 'adopt':
-      return adoptVrg(hub, await scene(), { cluster: mutation.cluster, token: stamped });
+      return adoptVrg(hub, await scene(), { cluster: mutation.cluster, token: fencingToken });
     case 'decision':
     case 'placement': {
       const drpc = await hub.drpc(place);
@@ -98,23 +113,23 @@ async function write(hub: Hub, { authority, site, mutation, token }: WriteTask):
       const target = { namespace, name: drpc.spec.placementRef.name ?? '' };
       if (mutation.kind === 'placement') return markPlacement(hub, target, place);
       const { current, retained } = mutation;
-      return writeDecision(hub, target, { wanted: { current, retained }, token: stamped });
+      return writePlacementDecision(hub, target, { wanted: { current, retained }, token: fencingToken });
     }
     case 'claim': {
       const { cluster, replicationId, storageProvisioner } = mutation;
-      return claim(hub, { cluster, uid, replicationId, storageProvisioner });
+      return claimMaintenanceMode(hub, { cluster, uid, replicationId, storageProvisioner });
     }
     case 'release':
-      return releaseClaims(hub, { clusters: mutation.clusters, uids: [uid] });
+      return releaseMaintenanceClaims(hub, { clusters: mutation.clusters, uids: [uid] });
     case 'fence': {
       const drCluster = await hub.drCluster(name);
       if (drCluster === undefined) return { kind: 'Missing', message: `DRCluster ${name} no longer exists` };
-      return writeFence(hub, drCluster, mutation);
+      return writeNetworkFence(hub, drCluster, mutation);
     }
     case 'drCluster':
       return writeClusterWork(hub, name);
     case 'sweepClaims':
-      return releaseClaims(hub, { clusters: [name], uids: mutation.uids });
+      return releaseMaintenanceClaims(hub, { clusters: [name], uids: mutation.uids });
     default:
       return mutation satisfies never;
   }

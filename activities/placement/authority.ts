@@ -5,21 +5,25 @@
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import type { DRPlacementControl } from '../../api/placement/types.js';
-import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
-import type { SealState } from '../../api/core/seal.js';
+import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
+import type { SealVerification } from '../../api/core/seal.js';
 import { sealedDesired, sealedEntity, sealedRetirement } from '../../workflows/core/sealed-entity.js';
-import { sealedResolve, type PlacementAuthority, type Resolve } from '../../workflows/placement/contract.js';
+import {
+  sealedResolve,
+  type PlacementAuthority,
+  type PlacementResolveRequest,
+} from '../../workflows/placement/contract.js';
 import type { EntityIdentity } from '../../workflows/core/contract-entity.js';
 import type { PlacementDeps } from './deps.js';
-import { planOf } from '../../api/placement/recorded-plan.js';
+import { recordedPlanOf } from '../../api/placement/recorded-plan.js';
 
 /** A permanent rejection of a side effect. */
-export interface NotSealed {
+export interface PlacementSealRejection {
   kind: 'NotSealed';
   message: string;
 }
 
-const notSealed = (message: string): NotSealed => ({ kind: 'NotSealed', message });
+const notSealed = (message: string): PlacementSealRejection => ({ kind: 'NotSealed', message });
 
 /**
  * Verifies the caller's seals, and that the caller is the workflow they name. Must be called inside an activity,
@@ -28,11 +32,11 @@ const notSealed = (message: string): NotSealed => ({ kind: 'NotSealed', message 
  * @returns the rejection, or undefined if the caller is authorized
  * @throws ApplicationFailure if this worker does not have a seal's key yet
  */
-export async function refuseUnsealed<S>(
+export async function checkPlacementSeals<S>(
   { sealer }: Pick<PlacementDeps, 'sealer'>,
   { entity, desired, retire }: PlacementAuthority<S>,
   workflowType: string,
-): Promise<NotSealed | undefined> {
+): Promise<PlacementSealRejection | undefined> {
   const { workflowExecution, workflowType: type } = activityInfo();
   if (workflowExecution?.workflowId !== entity.workflowId || type !== workflowType)
     return notSealed(
@@ -43,10 +47,13 @@ export async function refuseUnsealed<S>(
     sealer.verify('desired', sealedDesired(entity, desired), desired.seal),
     ...(retire === undefined ? [] : [sealer.verify('retire', sealedRetirement(entity, retire), retire.seal)]),
   ]);
-  return unless(seals, 'not authorized by the bridge: the seal is invalid');
+  return rejectUnlessSealed(seals, 'not authorized by the bridge: the seal is invalid');
 }
 
-function unless(seals: readonly SealState[], message: string): NotSealed | undefined {
+function rejectUnlessSealed(
+  seals: readonly SealVerification[],
+  message: string,
+): PlacementSealRejection | undefined {
   const unknown = seals.find((seal) => seal.kind === 'unknownKey');
   // The key may be newer than the worker's keyring.
   if (unknown !== undefined)
@@ -63,29 +70,29 @@ function unless(seals: readonly SealState[], message: string): NotSealed | undef
  *
  * @throws ApplicationFailure (retryable) if this epoch is not recorded on the object yet
  */
-export async function refuseOutdated(
+export async function checkCallerIsCurrent(
   { firstRunOf }: Pick<PlacementDeps, 'firstRunOf'>,
   { entity, desired, retire }: PlacementAuthority<unknown>,
   object: Pick<DRPlacementControl, 'metadata'> | undefined,
-): Promise<NotSealed | undefined> {
+): Promise<PlacementSealRejection | undefined> {
   if (object === undefined)
     return retire === undefined ? notSealed(`${entity.name} no longer exists`) : undefined;
   if (object.metadata.uid !== entity.uid)
     return notSealed(`${entity.name} was replaced by another object with uid ${object.metadata.uid ?? ''}`);
-  const recorded = annotatedEpoch(object.metadata);
+  const recorded = parseEpochAnnotation(object.metadata);
   if (recorded === undefined || recorded.epoch < entity.epoch)
     throw ApplicationFailure.retryable(
       `epoch ${entity.epoch} of ${entity.name} is not recorded`,
       'NotRecorded',
     );
-  const asking = activityInfo().workflowExecution;
+  const caller = activityInfo().workflowExecution;
   if (
-    asking === undefined ||
+    caller === undefined ||
     recorded.epoch > entity.epoch ||
-    (await firstRunOf(asking)) !== recorded.firstRunId
+    (await firstRunOf(caller)) !== recorded.firstRunId
   )
     return notSealed(`${entity.name} is managed by run ${recorded.firstRunId} of "${recorded.workflowId}"`);
-  const plan = planOf(object);
+  const plan = recordedPlanOf(object);
   // A plan for a generation that the object has not reached is forged.
   const isNewer =
     plan?.uid === entity.uid &&
@@ -98,10 +105,10 @@ export async function refuseOutdated(
     : undefined;
 }
 
-/** Verifies that the bridge sealed a user's resolve request. Runs as the local activity `placement.vouchResolve`. */
-export async function vouchResolve(
+/** Verifies that the bridge sealed a user's resolve request. Runs as the local activity `placement.verifyPlacementResolve`. */
+export async function verifyPlacementResolve(
   { sealer }: Pick<PlacementDeps, 'sealer'>,
-  { entity, resolve }: { entity: EntityIdentity; resolve: Resolve },
+  { entity, resolve }: { entity: EntityIdentity; resolve: PlacementResolveRequest },
 ): Promise<{ kind: 'vouched' } | { kind: 'refused'; message: string }> {
   if (activityInfo().workflowExecution?.workflowId !== entity.workflowId)
     return { kind: 'refused', message: `the request is not for the workflow that manages ${entity.name}` };
@@ -109,6 +116,6 @@ export async function vouchResolve(
     await sealer.verify('entity', sealedEntity(entity), entity.seal),
     await sealer.verify('resolve', sealedResolve(entity, resolve), resolve.seal),
   ];
-  const refused = unless(seals, 'not authorized by the bridge: the seal is invalid');
+  const refused = rejectUnlessSealed(seals, 'not authorized by the bridge: the seal is invalid');
   return refused === undefined ? { kind: 'vouched' } : { kind: 'refused', message: refused.message };
 }

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import type { ManagedCluster, ManagedClusterView, RamenCondition } from '../../api/placement/types.js';
-import { answerOf } from './cluster-answer.js';
+import { toClusterAnswer } from './cluster-answer.js';
 
-const HEARD: ManagedCluster = {
+const AVAILABLE: ManagedCluster = {
   metadata: { name: 'east' },
   status: {
     conditions: [{ type: 'ManagedClusterConditionAvailable', status: 'True', reason: 'Lease' }],
   },
 };
-const SILENT: ManagedCluster = {
+const UNAVAILABLE: ManagedCluster = {
   metadata: { name: 'east' },
   status: {
     conditions: [{ type: 'ManagedClusterConditionAvailable', status: 'Unknown', reason: 'Lease' }],
@@ -19,7 +19,7 @@ const VRG = {
   spec: { pvcSelector: {}, replicationState: 'primary', s3Profiles: [] },
   status: { state: 'Primary', observedGeneration: 3 },
 };
-const GOT: RamenCondition = { type: 'Processing', status: 'True', reason: 'GetResourceProcessing' };
+const FETCHED: RamenCondition = { type: 'Processing', status: 'True', reason: 'GetResourceProcessing' };
 const failed = (message: string): RamenCondition => ({
   type: 'Processing',
   status: 'False',
@@ -35,47 +35,61 @@ const READ = { isNew: false, isAsync: true };
 
 describe("reading a cluster's view", () => {
   it('returns Found for a result, which is fresh only if the view is new or has the awaited token [P3.3] [P3.4]', () => {
-    const shown = view([GOT], VRG);
-    expect(answerOf(HEARD, shown, READ)).toMatchObject({ kind: 'Found', fresh: false });
-    expect(answerOf(HEARD, shown, { ...READ, isNew: true })).toMatchObject({ fresh: true });
-    expect(answerOf(HEARD, shown, { ...READ, awaited: '1.2.3' })).toMatchObject({ fresh: true });
-    expect(answerOf(HEARD, shown, { ...READ, awaited: '1.2.4' })).toMatchObject({ fresh: false });
+    const clusterView = view([FETCHED], VRG);
+    expect(toClusterAnswer(AVAILABLE, clusterView, READ)).toMatchObject({ kind: 'Found', fresh: false });
+    expect(toClusterAnswer(AVAILABLE, clusterView, { ...READ, isNew: true })).toMatchObject({ fresh: true });
+    expect(toClusterAnswer(AVAILABLE, clusterView, { ...READ, awaited: '1.2.3' })).toMatchObject({
+      fresh: true,
+    });
+    expect(toClusterAnswer(AVAILABLE, clusterView, { ...READ, awaited: '1.2.4' })).toMatchObject({
+      fresh: false,
+    });
     // A higher token proves that the awaited write was applied earlier.
-    expect(answerOf(HEARD, shown, { ...READ, awaited: '1.2.2' })).toMatchObject({ fresh: true });
+    expect(toClusterAnswer(AVAILABLE, clusterView, { ...READ, awaited: '1.2.2' })).toMatchObject({
+      fresh: true,
+    });
   });
 
   it.each([
     'volumereplicationgroups.ramendr.openshift.io "app" not found',
     'the server could not find the requested resource',
   ])('returns Absent for the message %j, ignoring any stale result [P3.3]', (message) => {
-    const answer = answerOf(HEARD, view([failed(message)], VRG), { ...READ, isNew: true });
+    const answer = toClusterAnswer(AVAILABLE, view([failed(message)], VRG), { ...READ, isNew: true });
     expect(answer).toEqual({ kind: 'Absent', fresh: true });
   });
 
   it.each<[string, ManagedCluster | undefined, ManagedClusterView | undefined, string]>([
-    ['no ManagedCluster', undefined, view([GOT], VRG), 'NoManagedCluster'],
-    ['an unavailable cluster', SILENT, view([GOT], VRG), 'NotAvailable'],
-    ['an unavailable cluster that reports not found', SILENT, view([failed('not found')]), 'NotAvailable'],
-    ['no view', HEARD, undefined, 'NoAnswer'],
-    ['no condition', HEARD, view([], VRG), 'NoAnswer'],
-    ['two conditions', HEARD, view([GOT, failed('x not found')], VRG), 'Malformed'],
-    ['another condition', HEARD, view([{ ...GOT, type: 'Other' }], VRG), 'Malformed'],
+    ['no ManagedCluster', undefined, view([FETCHED], VRG), 'NoManagedCluster'],
+    ['an unavailable cluster', UNAVAILABLE, view([FETCHED], VRG), 'NotAvailable'],
+    [
+      'an unavailable cluster that reports not found',
+      UNAVAILABLE,
+      view([failed('not found')]),
+      'NotAvailable',
+    ],
+    ['no view', AVAILABLE, undefined, 'NoAnswer'],
+    ['no condition', AVAILABLE, view([], VRG), 'NoAnswer'],
+    ['two conditions', AVAILABLE, view([FETCHED, failed('x not found')], VRG), 'Malformed'],
+    ['another condition', AVAILABLE, view([{ ...FETCHED, type: 'Other' }], VRG), 'Malformed'],
     [
       'another reason',
-      HEARD,
+      AVAILABLE,
       view([{ ...failed('x not found'), reason: 'GetResourceTypeInvalid' }]),
       'Failed',
     ],
-    ['another failure', HEARD, view([failed('not found: connection refused')]), 'Failed'],
-    ['a result that is not a VRG', HEARD, view([GOT], { metadata: {} }), 'Malformed'],
-    ['no result', HEARD, view([GOT]), 'Malformed'],
-    ['status Unknown', HEARD, view([{ ...GOT, status: 'Unknown' }], VRG), 'Malformed'],
-  ])('returns Unknown, never Absent, for %s [P3.3] [#830] [#254]', (_, cluster, shown, reason) => {
-    expect(answerOf(cluster, shown, { ...READ, isNew: true })).toMatchObject({ kind: 'Unknown', reason });
+    ['another failure', AVAILABLE, view([failed('not found: connection refused')]), 'Failed'],
+    ['a result that is not a VRG', AVAILABLE, view([FETCHED], { metadata: {} }), 'Malformed'],
+    ['no result', AVAILABLE, view([FETCHED]), 'Malformed'],
+    ['status Unknown', AVAILABLE, view([{ ...FETCHED, status: 'Unknown' }], VRG), 'Malformed'],
+  ])('returns Unknown, never Absent, for %s [P3.3] [#830] [#254]', (_, cluster, clusterView, reason) => {
+    expect(toClusterAnswer(cluster, clusterView, { ...READ, isNew: true })).toMatchObject({
+      kind: 'Unknown',
+      reason,
+    });
   });
 
   it('returns Unknown with the last known state for an unavailable cluster [P3.4]', () => {
-    const answer = answerOf(SILENT, view([GOT], VRG), READ);
+    const answer = toClusterAnswer(UNAVAILABLE, view([FETCHED], VRG), READ);
     expect(answer).toMatchObject({ kind: 'Unknown', last: { state: 'Primary' } });
   });
 });

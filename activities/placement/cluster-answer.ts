@@ -1,6 +1,6 @@
 /** Derives the state of a VRG on a managed cluster from its view: Found, Absent or Unknown (P3.3). Pure. */
-import { isHeard, isVrg, viewState } from '../../api/placement/managed-objects.js';
-import { compareTokens } from '../../api/placement/token.js';
+import { isManagedClusterAvailable, isVrg, viewState } from '../../api/placement/managed-objects.js';
+import { compareFencingTokens } from '../../api/placement/token.js';
 import type { ManagedCluster, ManagedClusterView } from '../../api/placement/types.js';
 import type { ClusterAnswer } from '../../workflows/placement/contract-activities.js';
 import { vrgFacts } from './vrg-facts.js';
@@ -11,7 +11,7 @@ import { vrgFacts } from './vrg-facts.js';
  * @param options.isNew whether the view was created after the caller asked
  * @param options.awaited the token at or above which a result counts as fresh
  */
-export function answerOf(
+export function toClusterAnswer(
   cluster: ManagedCluster | undefined,
   view: ManagedClusterView | undefined,
   options: { isNew: boolean; awaited?: string; isAsync: boolean },
@@ -31,7 +31,7 @@ export function answerOf(
     ...when,
   });
   if (cluster === undefined) return unknown('NoManagedCluster', 'the ManagedCluster does not exist');
-  if (!isHeard(cluster))
+  if (!isManagedClusterAvailable(cluster))
     return unknown(
       'NotAvailable',
       'ManagedClusterConditionAvailable is not True: its agent is not reporting',
@@ -52,7 +52,7 @@ export function answerOf(
       if (vrg === undefined)
         return unknown('Malformed', 'its view does not contain a VolumeReplicationGroup');
       const { awaited } = options;
-      const isAwaited = awaited !== undefined && compareTokens(vrg.token, awaited) >= 0;
+      const isAwaited = awaited !== undefined && compareFencingTokens(vrg.token, awaited) >= 0;
       return { kind: 'Found', fresh: options.isNew || isAwaited, vrg, ...when };
     }
     default:

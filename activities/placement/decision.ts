@@ -5,15 +5,15 @@ import {
   OCM_APIS,
   PLACEMENT_ANNOTATIONS,
   RAMEN_LABELS,
-  RETAINED,
-  decisionName,
+  RETAINED_FOR_FAILOVER,
+  placementDecisionName,
 } from '../../api/placement/names.js';
-import { compareTokens } from '../../api/placement/token.js';
+import { compareFencingTokens } from '../../api/placement/token.js';
 import type { Placement, PlacementDecision } from '../../api/placement/types.js';
 import type { TypedObject } from '../../kube/object.js';
 import type { HubFacts, WriteResult } from '../../workflows/placement/contract-activities.js';
-import { KEYS, type Hub } from './hub.js';
-import { retried } from './retried.js';
+import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
+import { retryHubWrite } from './retried.js';
 
 /** The desired decisions of a Placement. */
 export interface WantedDecision {
@@ -25,17 +25,20 @@ export interface WantedDecision {
  * Replaces all decisions, writing the token first and then the decisions. A writer with an older token cannot get in
  * between, because the resourceVersion has changed.
  */
-export function writeDecision(
-  hub: Hub,
+export function writePlacementDecision(
+  hub: PlacementHubClient,
   place: { namespace: string; name: string },
   { wanted, token }: { wanted: WantedDecision; token: string },
 ): Promise<WriteResult> {
-  return retried(async () => {
-    const [placement, [found, ...strays]] = await Promise.all([hub.placement(place), ownFirst(hub, place)]);
+  return retryHubWrite(async () => {
+    const [placement, [found, ...strays]] = await Promise.all([
+      hub.placement(place),
+      listDecisionsOwnFirst(hub, place),
+    ]);
     if (placement === undefined)
       return { kind: 'Missing', message: `Placement ${place.namespace}/${place.name} does not exist` };
     if (found === undefined) {
-      await hub.kube.create(emptyDecision(placement, place, token));
+      await hub.kube.create(buildEmptyDecision(placement, place, token));
       return 'again';
     }
     if (found.metadata.deletionTimestamp !== undefined)
@@ -44,13 +47,13 @@ export function writeDecision(
         message: `PlacementDecision ${place.namespace}/${found.metadata.name} is being deleted`,
       };
     const current = found.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
-    if (current !== undefined && compareTokens(current, token) > 0)
+    if (current !== undefined && compareFencingTokens(current, token) > 0)
       return { kind: 'Superseded', token: current };
-    return writeOwn(hub, { found, strays, place, wanted, token, isMarked: current === token });
+    return updateDecision(hub, { found, strays, place, wanted, token, isMarked: current === token });
   });
 }
 
-interface OwnWrite {
+interface DecisionUpdate {
   found: PlacementDecision;
   strays: readonly PlacementDecision[];
   place: { namespace: string; name: string };
@@ -59,14 +62,14 @@ interface OwnWrite {
   isMarked: boolean;
 }
 
-async function writeOwn(
-  hub: Hub,
-  { found, strays, place, wanted, token, isMarked }: OwnWrite,
+async function updateDecision(
+  hub: PlacementHubClient,
+  { found, strays, place, wanted, token, isMarked }: DecisionUpdate,
 ): Promise<WriteResult> {
-  const decisions = decisionsOf(wanted);
-  const key = { ...KEYS.decision(place), name: found.metadata.name };
+  const decisions = toStatusDecisions(wanted);
+  const key = { ...HUB_OBJECT_KEYS.decision(place), name: found.metadata.name };
   const isSame = canonicalJson(found.status?.decisions ?? []) === canonicalJson(decisions);
-  if (isMarked && isSame && !strays.some(decides)) return { kind: 'Unchanged' };
+  if (isMarked && isSame && !strays.some(hasDecisions)) return { kind: 'Unchanged' };
   let own = found;
   const patch = (body: object, subresource?: 'status'): Promise<PlacementDecision> =>
     hub.kube.patch(key, body, { kind: 'merge', fieldManager: DECISION_MANAGER, subresource });
@@ -85,7 +88,7 @@ async function writeOwn(
     own = await patch({ metadata: { resourceVersion }, status: { decisions } }, 'status');
   }
   // A second PlacementDecision with its own decisions would place the workload twice.
-  for (const stray of strays.filter(decides))
+  for (const stray of strays.filter(hasDecisions))
     await hub.kube.patch(
       { ...key, name: stray.metadata.name },
       { metadata: { resourceVersion: stray.metadata.resourceVersion }, status: { decisions: [] } },
@@ -94,47 +97,52 @@ async function writeOwn(
   return { kind: 'Written', ...(strays.length === 0 && { decision: decisionFacts([own]) }) };
 }
 
-const decides = ({ status }: PlacementDecision): boolean => (status?.decisions ?? []).length > 0;
+const hasDecisions = ({ status }: PlacementDecision): boolean => (status?.decisions ?? []).length > 0;
 
 /** Merges the decisions of all PlacementDecisions. */
 export function decisionFacts(decisions: readonly PlacementDecision[]): HubFacts['decision'] {
   const all = decisions.flatMap(({ status }) => status?.decisions ?? []);
-  const current = all.filter(({ reason }) => reason !== RETAINED);
+  const current = all.filter(({ reason }) => reason !== RETAINED_FOR_FAILOVER);
   const token = decisions
     .map(({ metadata }) => metadata.annotations?.[PLACEMENT_ANNOTATIONS.token])
     .filter((each) => each !== undefined)
-    .sort(compareTokens)
+    .sort(compareFencingTokens)
     .at(-1);
   return {
     ...(current[0] !== undefined && { current: current[0].clusterName }),
-    retained: all.filter(({ reason }) => reason === RETAINED).map(({ clusterName }) => clusterName),
+    retained: all
+      .filter(({ reason }) => reason === RETAINED_FOR_FAILOVER)
+      .map(({ clusterName }) => clusterName),
     ...(token !== undefined && { token }),
-    stray: decisions.filter(decides).length > 1 || current.length > 1,
+    stray: decisions.filter(hasDecisions).length > 1 || current.length > 1,
   };
 }
 
-export const decisionsOf = ({
+export const toStatusDecisions = ({
   current,
   retained,
 }: WantedDecision): { clusterName: string; reason: string }[] => [
   ...(current === null ? [] : [{ clusterName: current, reason: '' }]),
   ...retained
     .filter((cluster) => cluster !== current)
-    .map((clusterName) => ({ clusterName, reason: RETAINED })),
+    .map((clusterName) => ({ clusterName, reason: RETAINED_FOR_FAILOVER })),
 ];
 
-async function ownFirst(hub: Hub, place: { namespace: string; name: string }): Promise<PlacementDecision[]> {
-  const own = decisionName(place.name);
+async function listDecisionsOwnFirst(
+  hub: PlacementHubClient,
+  place: { namespace: string; name: string },
+): Promise<PlacementDecision[]> {
+  const own = placementDecisionName(place.name);
   const all = await hub.decisions(place);
   // Drover's own PlacementDecision is missing from the list if its label was removed.
   const first =
     all.find(({ metadata }) => metadata.name === own) ??
-    (await hub.get<PlacementDecision>(KEYS.decision(place))) ??
+    (await hub.get<PlacementDecision>(HUB_OBJECT_KEYS.decision(place))) ??
     all[0];
   return first === undefined ? [] : [first, ...all.filter((each) => each !== first)];
 }
 
-const emptyDecision = (
+const buildEmptyDecision = (
   placement: Placement,
   place: { namespace: string; name: string },
   token: string,
@@ -142,7 +150,7 @@ const emptyDecision = (
   apiVersion: OCM_APIS.placement,
   kind: 'PlacementDecision',
   metadata: {
-    name: decisionName(place.name),
+    name: placementDecisionName(place.name),
     namespace: place.namespace,
     labels: { [RAMEN_LABELS.placement]: place.name, [RAMEN_LABELS.excludeFromBackup]: 'true' },
     annotations: { [PLACEMENT_ANNOTATIONS.token]: token },

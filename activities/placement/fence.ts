@@ -1,26 +1,26 @@
 /** Fencing of a DRCluster, and the DRCluster's own ManifestWork (P14.2). */
 import { canonicalJson } from '../../api/core/json.js';
 import {
-  CLUSTER_WORK,
+  DR_CLUSTER_WORK_NAME,
   OCM_APIS,
   RAMEN_GROUP,
   RAMEN_LABELS,
-  fenceName,
+  networkFenceName,
   fenceViewName,
   fenceWorkName,
 } from '../../api/placement/names.js';
 import type { DRCluster, ManifestWork } from '../../api/placement/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { WriteResult } from '../../workflows/placement/contract-activities.js';
-import { KEYS, type Hub } from './hub.js';
-import { retried } from './retried.js';
+import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
+import { retryHubWrite } from './retried.js';
 import { ensureView } from './views.js';
 
 const FENCE_API = 'csiaddons.openshift.io/v1alpha1';
 const STORAGE = 'drcluster.ramendr.openshift.io';
 
 /** Builds the NetworkFence spec from a DRCluster, or reports which fields are missing. */
-export function fenceSpec(
+export function buildNetworkFenceSpec(
   { metadata, spec }: DRCluster,
   fenceState: 'Fenced' | 'Unfenced',
 ): { ok: true; spec: object } | { ok: false; message: string } {
@@ -54,7 +54,7 @@ export function fenceSpec(
 }
 
 /** Returns the desired state in the NetworkFence manifest. */
-export const fenceStateIn = (work: ManifestWork): string =>
+export const fenceStateInWork = (work: ManifestWork): string =>
   (
     work.spec.workload?.manifests?.find(({ kind }) => kind === 'NetworkFence') as
       | { spec?: { fenceState?: string } }
@@ -62,13 +62,13 @@ export const fenceStateIn = (work: ManifestWork): string =>
   )?.spec?.fenceState ?? '';
 
 /** Writes a cluster's NetworkFence to its peer. */
-export async function writeFence(
-  hub: Hub,
+export async function writeNetworkFence(
+  hub: PlacementHubClient,
   drCluster: DRCluster,
   { state, peer }: { state: 'Fenced' | 'Unfenced'; peer: string },
 ): Promise<WriteResult> {
   const cluster = drCluster.metadata.name;
-  const fence = fenceSpec(drCluster, state);
+  const fence = buildNetworkFenceSpec(drCluster, state);
   if (!fence.ok) return { kind: 'Invalid', message: fence.message };
   await ensureView(hub, {
     apiVersion: OCM_APIS.view,
@@ -83,7 +83,7 @@ export async function writeFence(
         apiGroup: 'csiaddons.openshift.io',
         version: 'v1alpha1',
         kind: 'NetworkFence',
-        name: fenceName(cluster),
+        name: networkFenceName(cluster),
         updateIntervalSeconds: 1,
       },
     },
@@ -91,7 +91,7 @@ export async function writeFence(
   const manifest = {
     apiVersion: FENCE_API,
     kind: 'NetworkFence',
-    metadata: { name: fenceName(cluster) },
+    metadata: { name: networkFenceName(cluster) },
     spec: fence.spec,
   };
   return putWork(hub, { namespace: peer, name: fenceWorkName(cluster, peer), manifests: [manifest] });
@@ -101,10 +101,10 @@ export async function writeFence(
  * Creates the DRCluster's ManifestWork if it is missing. It grants the work agent permissions on the resources that
  * Drover sends.
  */
-export const writeClusterWork = (hub: Hub, cluster: string): Promise<WriteResult> =>
+export const writeClusterWork = (hub: PlacementHubClient, cluster: string): Promise<WriteResult> =>
   putWork(hub, {
     namespace: cluster,
-    name: CLUSTER_WORK,
+    name: DR_CLUSTER_WORK_NAME,
     manifests: [
       agentRole('volrepgroup-edit', RAMEN_GROUP, 'volumereplicationgroups'),
       agentRole('mmode-edit', RAMEN_GROUP, 'maintenancemodes'),
@@ -130,7 +130,7 @@ const agentRole = (name: string, group: string, resource: string): object => ({
 });
 
 function putWork(
-  hub: Hub,
+  hub: PlacementHubClient,
   options: {
     namespace: string;
     name: string;
@@ -139,7 +139,7 @@ function putWork(
   },
 ): Promise<WriteResult> {
   const { namespace, name, manifests, isKept = false } = options;
-  return retried(async () => {
+  return retryHubWrite(async () => {
     const found = await hub.work(namespace, name);
     if (found === undefined) {
       const work: KubeObject = {
@@ -156,7 +156,7 @@ function putWork(
     if (isKept || canonicalJson(found.spec.workload?.manifests) === canonicalJson(manifests))
       return { kind: 'Unchanged' };
     await hub.kube.patch(
-      KEYS.work(namespace, name),
+      HUB_OBJECT_KEYS.work(namespace, name),
       { metadata: { resourceVersion: found.metadata.resourceVersion }, spec: { workload: { manifests } } },
       { kind: 'merge' },
     );

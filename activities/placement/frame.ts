@@ -6,33 +6,33 @@ import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { DRPC } from '../../api/placement/names.js';
 import { KubeError } from '../../kube/error.js';
-import { withSignsOfLife } from '../../runtime/signs-of-life.js';
+import { withPeriodicHeartbeats } from '../../runtime/signs-of-life.js';
 import { PLACEMENT_WORKFLOWS, type PlacementAuthority } from '../../workflows/placement/contract.js';
-import { refuseOutdated, refuseUnsealed, type NotSealed } from './authority.js';
+import { checkCallerIsCurrent, checkPlacementSeals, type PlacementSealRejection } from './authority.js';
 import type { PlacementDeps } from './deps.js';
-import { openHub, type Hub } from './hub.js';
-import type { Stores } from './store.js';
+import { createPlacementHubClient, type PlacementHubClient } from './hub.js';
+import type { S3StoreContext } from './store.js';
 
-interface Asked {
+interface AuthorizedTask {
   authority: PlacementAuthority<unknown>;
   mayRecall?: true;
 }
-type Refused = NotSealed | { kind: 'Forbidden'; message: string };
+type Rejection = PlacementSealRejection | { kind: 'Forbidden'; message: string };
 
 /** API server status codes that a retry cannot change. All other errors are retried. */
-const REFUSALS: ReadonlySet<number> = new Set([400, 401, 403, 422]);
+const PERMANENT_ERROR_CODES: ReadonlySet<number> = new Set([400, 401, 403, 422]);
 
 /**
  * Runs a read for a workflow that the bridge has sealed.
  *
- * @throws ApplicationFailure `NotSealed` or `Forbidden`, both non-retryable
+ * @throws ApplicationFailure `PlacementSealRejection` or `Forbidden`, both non-retryable
  */
-export async function reading<T>(
+export async function runPlacementRead<T>(
   deps: PlacementDeps,
-  asked: Asked,
-  read: (stores: Stores) => Promise<T>,
+  task: AuthorizedTask,
+  read: (stores: S3StoreContext) => Promise<T>,
 ): Promise<T> {
-  const result = await framed(deps, asked, async (stores) => ({
+  const result = await runAuthorized(deps, task, async (stores) => ({
     kind: 'Read' as const,
     value: await read(stores),
   }));
@@ -41,18 +41,18 @@ export async function reading<T>(
 }
 
 /** Runs a write for the workflow that currently manages the object, unless Ramen's hub operator is running. */
-export const writing = <T>(
+export const runPlacementWrite = <T>(
   deps: PlacementDeps,
-  asked: Asked,
-  write: (hub: Hub) => Promise<T>,
-): Promise<T | Refused | { kind: 'LeaseHeld'; message: string }> =>
-  framed(deps, asked, async ({ hub }) => {
-    const { kind, namespace, name } = asked.authority.entity;
+  task: AuthorizedTask,
+  write: (hub: PlacementHubClient) => Promise<T>,
+): Promise<T | Rejection | { kind: 'LeaseHeld'; message: string }> =>
+  runAuthorized(deps, task, async ({ hub }) => {
+    const { kind, namespace, name } = task.authority.entity;
     const [object, lease] = await Promise.all([
       kind === DRPC.kind ? hub.drpc({ namespace, name }) : hub.drCluster(name),
       hub.lease(),
     ]);
-    const outdated = await refuseOutdated(deps, asked.authority, object);
+    const outdated = await checkCallerIsCurrent(deps, task.authority, object);
     if (outdated !== undefined) return outdated;
     if (lease.isHeld)
       return {
@@ -62,26 +62,26 @@ export const writing = <T>(
     return write(hub);
   });
 
-function framed<T>(
+function runAuthorized<T>(
   deps: PlacementDeps,
-  { authority, mayRecall }: Asked,
-  work: (stores: Stores) => Promise<T>,
-): Promise<T | Refused> {
+  { authority, mayRecall }: AuthorizedTask,
+  work: (stores: S3StoreContext) => Promise<T>,
+): Promise<T | Rejection> {
   const context = Context.current();
   const signal = context.cancellationSignal;
   const type =
     authority.entity.kind === DRPC.kind ? PLACEMENT_WORKFLOWS.placement : PLACEMENT_WORKFLOWS.cluster;
-  const attempt = async (): Promise<T | Refused> => {
+  const attempt = async (): Promise<T | Rejection> => {
     try {
       return (
-        (await refuseUnsealed(deps, authority, type)) ??
-        (await work({ hub: openHub(deps, signal, { mayRecall }), signal }))
+        (await checkPlacementSeals(deps, authority, type)) ??
+        (await work({ hub: createPlacementHubClient(deps, signal, { mayRecall }), signal }))
       );
     } catch (error) {
-      if (error instanceof KubeError && REFUSALS.has(error.code))
+      if (error instanceof KubeError && PERMANENT_ERROR_CODES.has(error.code))
         return { kind: 'Forbidden', message: error.message };
       throw error;
     }
   };
-  return context.info.isLocal ? attempt() : withSignsOfLife(context, attempt);
+  return context.info.isLocal ? attempt() : withPeriodicHeartbeats(context, attempt);
 }

@@ -1,16 +1,16 @@
 /** Typed access to hub objects, using the placement service account (P1.5, P1.6). */
 import { accountUser } from '../../api/core/service-account.js';
-import { isHeld, leaseKey, type Lease } from '../../api/placement/lease.js';
+import { isRamenLeaseHeld, ramenLeaseKey, type RamenLease } from '../../api/placement/lease.js';
 import { isFencedNow } from '../../api/placement/fenced.js';
-import { isHeard } from '../../api/placement/managed-objects.js';
+import { isManagedClusterAvailable } from '../../api/placement/managed-objects.js';
 import {
   OCM_APIS,
   RAMEN_API,
   RAMEN_LABELS,
-  decisionName,
+  placementDecisionName,
   namespaceWorkName,
-  viewName,
-  workName,
+  vrgViewName,
+  vrgWorkName,
 } from '../../api/placement/names.js';
 import type {
   DRCluster,
@@ -25,11 +25,11 @@ import type {
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { ObjectKey } from '../../kube/object.js';
-import { confirmed } from '../core/identity.js';
+import { withIdentityCheck } from '../core/identity.js';
 import type { PlacementDeps } from './deps.js';
 
 /** Reads hub objects. A missing object is undefined; API server errors are thrown. */
-export interface Hub {
+export interface PlacementHubClient {
   kube: KubeClient;
   /** Namespace of Ramen's ConfigMap and Lease. */
   ramenNamespace: string;
@@ -57,7 +57,7 @@ export interface Hub {
   lease(): Promise<{ isHeld: boolean; renewedAt: string | undefined }>;
 }
 
-export const KEYS = {
+export const HUB_OBJECT_KEYS = {
   drpc: (place: { namespace: string; name: string }): ObjectKey => ({
     apiVersion: RAMEN_API,
     kind: 'DRPlacementControl',
@@ -84,12 +84,12 @@ export const KEYS = {
     apiVersion: OCM_APIS.placement,
     kind: 'PlacementDecision',
     namespace: placement.namespace,
-    name: decisionName(placement.name),
+    name: placementDecisionName(placement.name),
   }),
 };
 
 /** Names of the hub objects that belong to one DRPlacementControl. */
-export interface Names {
+export interface DrpcObjectNames {
   drpc: { namespace: string; name: string };
   vrgNamespace: string;
   work: string;
@@ -98,15 +98,18 @@ export interface Names {
 }
 
 /** Derives the names of a DRPlacementControl's hub objects (P1.6). */
-export const namesOf = (drpc: { namespace: string; name: string }, vrgNamespace: string): Names => ({
+export const drpcObjectNames = (
+  drpc: { namespace: string; name: string },
+  vrgNamespace: string,
+): DrpcObjectNames => ({
   drpc,
   vrgNamespace,
-  work: workName(drpc.name, vrgNamespace),
+  work: vrgWorkName(drpc.name, vrgNamespace),
   namespaceWork: namespaceWorkName(drpc.name, vrgNamespace),
-  view: viewName(drpc.name, vrgNamespace),
+  view: vrgViewName(drpc.name, vrgNamespace),
 });
 
-const CALL_MS = 5000;
+const CALL_TIMEOUT_MS = 5000;
 
 /**
  * Creates the hub client for one activity.
@@ -114,20 +117,25 @@ const CALL_MS = 5000;
  * @param options.mayRecall allow objects that all placements read to come from a two-second cache (P3.9)
  * @throws KubeError `NoServiceAccount` if there is no identity to use
  */
-export function openHub(
+export function createPlacementHubClient(
   deps: PlacementDeps,
   signal: AbortSignal,
   { mayRecall = false }: { mayRecall?: boolean | undefined } = {},
-): Hub {
-  const { kube, get, list } = readsOf(deps, signal);
+): PlacementHubClient {
+  const { kube, get, list } = createReaders(deps, signal);
   // A shared read must not be canceled with the activity that started it.
-  const common = readsOf(deps, new AbortController().signal);
+  const common = createReaders(deps, new AbortController().signal);
   const getCommon = <T>(
     object: ObjectKey,
-    isUsual: (found: T | undefined) => boolean,
+    isCacheable: (found: T | undefined) => boolean,
   ): Promise<T | undefined> => {
     const key = `${object.kind}/${object.name}`;
-    return deps.recent({ key, isUsual, mayRecall, read: () => deps.share(key, () => common.get<T>(object)) });
+    return deps.recent({
+      key,
+      isCacheable,
+      mayRecall,
+      read: () => deps.share(key, () => common.get<T>(object)),
+    });
   };
   const controls = new Map<string, Promise<DRPlacementControl | undefined>>();
   return {
@@ -138,7 +146,7 @@ export function openHub(
     gitopsNamespaces: deps.gitopsNamespaces,
     drpc(place) {
       const key = `${place.namespace}/${place.name}`;
-      const control = controls.get(key) ?? get<DRPlacementControl>(KEYS.drpc(place));
+      const control = controls.get(key) ?? get<DRPlacementControl>(HUB_OBJECT_KEYS.drpc(place));
       controls.set(key, control);
       return control;
     },
@@ -149,11 +157,12 @@ export function openHub(
         { apiVersion: RAMEN_API, kind: 'DRCluster', name },
         (found) => found !== undefined && !isFencedNow(found),
       ),
-    placement: (place) => get(KEYS.placement(place)),
+    placement: (place) => get(HUB_OBJECT_KEYS.placement(place)),
     async decisions(place) {
       // A consistent list waits up to 100 ms for etcd's next progress notification. A list that is only as recent as
       // our own decision does not.
-      const resourceVersion = (await get<PlacementDecision>(KEYS.decision(place)))?.metadata.resourceVersion;
+      const resourceVersion = (await get<PlacementDecision>(HUB_OBJECT_KEYS.decision(place)))?.metadata
+        .resourceVersion;
       const all = await list<PlacementDecision>(
         { apiVersion: OCM_APIS.placement, kind: 'PlacementDecision' },
         {
@@ -165,9 +174,9 @@ export function openHub(
       return all.sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
     },
     managedCluster: (name) =>
-      getCommon({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster', name }, isHeard),
-    work: (cluster, name) => get(KEYS.work(cluster, name)),
-    view: (cluster, name) => get(KEYS.view(cluster, name)),
+      getCommon({ apiVersion: OCM_APIS.cluster, kind: 'ManagedCluster', name }, isManagedClusterAvailable),
+    work: (cluster, name) => get(HUB_OBJECT_KEYS.work(cluster, name)),
+    view: (cluster, name) => get(HUB_OBJECT_KEYS.view(cluster, name)),
     modeWorks: (cluster) =>
       deps.share(`modes/${cluster}`, () =>
         common.list<ManifestWork>(
@@ -176,27 +185,28 @@ export function openHub(
         ),
       ),
     async lease() {
-      const lease = await getCommon<Lease>(
-        leaseKey(deps.ramenNamespace),
-        (found) => !isHeld(found, kube.now()),
+      const lease = await getCommon<RamenLease>(
+        ramenLeaseKey(deps.ramenNamespace),
+        (found) => !isRamenLeaseHeld(found, kube.now()),
       );
-      return { isHeld: isHeld(lease, kube.now()), renewedAt: lease?.spec?.renewTime };
+      return { isHeld: isRamenLeaseHeld(lease, kube.now()), renewedAt: lease?.spec?.renewTime };
     },
   };
 }
 
-function readsOf(deps: PlacementDeps, signal: AbortSignal) {
-  const kube = actingKube(deps, signal);
-  const options = { timeoutMs: CALL_MS, signal };
+function createReaders(deps: PlacementDeps, signal: AbortSignal) {
+  const kube = resolveKubeClient(deps, signal);
+  const options = { timeoutMs: CALL_TIMEOUT_MS, signal };
   return {
     kube,
-    get: <T>(key: ObjectKey): Promise<T | undefined> => absentKind(() => kube.get<T>(key, options)),
+    get: <T>(key: ObjectKey): Promise<T | undefined> => ignoreMissingCrd(() => kube.get<T>(key, options)),
     list: async <T>(type: { apiVersion: string; kind: string }, selection = {}): Promise<T[]> =>
-      (await absentKind(async () => (await kube.list<T>(type, { ...selection, ...options })).items)) ?? [],
+      (await ignoreMissingCrd(async () => (await kube.list<T>(type, { ...selection, ...options })).items)) ??
+      [],
   };
 }
 
-function actingKube(
+function resolveKubeClient(
   { kube, account, confirmIdentity, controllerIdentity }: PlacementDeps,
   signal: AbortSignal,
 ) {
@@ -208,12 +218,12 @@ function actingKube(
     );
   }
   const user = accountUser(account.namespace, account.name);
-  return confirmed(kube.as({ user }), user, { confirm: confirmIdentity, signal });
+  return withIdentityCheck(kube.as({ user }), user, { confirm: confirmIdentity, signal });
 }
 
-async function absentKind<T>(ask: () => Promise<T | undefined>): Promise<T | undefined> {
+async function ignoreMissingCrd<T>(request: () => Promise<T | undefined>): Promise<T | undefined> {
   try {
-    return await ask();
+    return await request();
   } catch (error) {
     if (error instanceof KubeError && error.reason === 'KindNotFound') return undefined;
     throw error;

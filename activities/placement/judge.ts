@@ -1,6 +1,6 @@
 /** Validates a DRPlacementControl against the objects on the hub (P2). */
 import { DRPC, RAMEN_API } from '../../api/placement/names.js';
-import { judgeSpec, neighboursOf, type Neighbour } from '../../api/placement/judge.js';
+import { validateDrpcSpec, findDrpcNeighbors, type DrpcNeighbor } from '../../api/placement/judge.js';
 import type {
   DRPlacementControl,
   DRPolicy,
@@ -8,14 +8,18 @@ import type {
   Placement,
   PlacementDecision,
 } from '../../api/placement/types.js';
-import type { ClusterAnswer, Judgement, ObserveTask } from '../../workflows/placement/contract-activities.js';
-import type { Hub } from './hub.js';
-import type { Scene } from './scene.js';
-import { readSettings } from './settings.js';
+import type {
+  ClusterAnswer,
+  PlacementValidation,
+  ObserveTask,
+} from '../../workflows/placement/contract-activities.js';
+import type { PlacementHubClient } from './hub.js';
+import type { DrpcContext } from './scene.js';
+import { readRamenSettings } from './settings.js';
 
 /** The hub objects that have already been read. */
-export interface JudgeFacts {
-  scene: Scene;
+export interface DrpcValidationInput {
+  scene: DrpcContext;
   placement: Placement | undefined;
   decisions: readonly PlacementDecision[];
   works: readonly (ManifestWork | undefined)[];
@@ -23,7 +27,7 @@ export interface JudgeFacts {
 }
 
 /** Rejection reasons that forbid touching the objects that exist under this name on the clusters. */
-const NOT_OURS: ReadonlySet<string> = new Set([
+const FOREIGN_REASONS: ReadonlySet<string> = new Set([
   'VrgConflict',
   'UnsupportedField',
   'LeftBehind',
@@ -34,22 +38,22 @@ const NOT_OURS: ReadonlySet<string> = new Set([
  * Returns undefined if the DRPlacementControl no longer exists. If there are several problems, reports the first in the
  * order of P2.
  */
-export async function judge(
-  hub: Hub,
+export async function validateDrpcOnHub(
+  hub: PlacementHubClient,
   { deployed, home }: NonNullable<ObserveTask['judge']>,
-  { scene, placement, decisions, works, answers }: JudgeFacts,
-): Promise<Judgement | undefined> {
+  { scene, placement, decisions, works, answers }: DrpcValidationInput,
+): Promise<PlacementValidation | undefined> {
   const { drpc, policy, drClusters, names, isMetro, untrustedDestination } = scene;
   if (drpc === undefined) return undefined;
-  const [hasPlacementRule, neighbours, opsNamespace] = await Promise.all([
+  const [hasPlacementRule, neighbors, opsNamespace] = await Promise.all([
     placement === undefined && isPlacementRule(hub, drpc),
     // Once the VRG is ours, its name can no longer conflict.
     deployed && drpc.spec.protectedNamespaces === undefined
       ? []
-      : readNeighbours(hub, drpc, names.vrgNamespace),
-    opsNamespaceOf(hub),
+      : readNeighbors(hub, drpc, names.vrgNamespace),
+    readOpsNamespace(hub),
   ]);
-  const findings = judgeSpec(drpc, {
+  const findings = validateDrpcSpec(drpc, {
     isDeployed: deployed,
     vrgNamespace: names.vrgNamespace,
     isMetro,
@@ -60,13 +64,13 @@ export async function judge(
     ...(placement !== undefined && { placement }),
     hasPlacementRule,
     decisions,
-    neighbours,
+    neighbors,
     opsNamespace,
     works: works.filter((work) => work !== undefined),
-    unsupported: unsupportedIn(answers),
+    unsupported: unsupportedByCluster(answers),
   });
   const { generation = 0 } = drpc.metadata;
-  const foreign = findings.find((one) => one.kind === 'refused' && NOT_OURS.has(one.reason));
+  const foreign = findings.find((one) => one.kind === 'refused' && FOREIGN_REASONS.has(one.reason));
   const refused = foreign ?? findings.find(({ kind }) => kind === 'refused');
   if (refused?.kind === 'refused')
     return {
@@ -87,7 +91,10 @@ export async function judge(
   };
 }
 
-async function isPlacementRule(hub: Hub, { metadata, spec }: DRPlacementControl): Promise<boolean> {
+async function isPlacementRule(
+  hub: PlacementHubClient,
+  { metadata, spec }: DRPlacementControl,
+): Promise<boolean> {
   const found = await hub.get({
     apiVersion: 'apps.open-cluster-management.io/v1',
     kind: 'PlacementRule',
@@ -97,10 +104,10 @@ async function isPlacementRule(hub: Hub, { metadata, spec }: DRPlacementControl)
   return found !== undefined;
 }
 
-async function opsNamespaceOf(
-  hub: Hub,
+async function readOpsNamespace(
+  hub: PlacementHubClient,
 ): Promise<{ kind: 'read'; name?: string } | { kind: 'unread'; message: string }> {
-  const read = await readSettings(hub);
+  const read = await readRamenSettings(hub);
   if (read.kind === 'bad') return { kind: 'unread', message: read.message };
   const { opsNamespace } = read.settings;
   return { kind: 'read', ...(opsNamespace !== undefined && { name: opsNamespace }) };
@@ -110,11 +117,11 @@ async function opsNamespaceOf(
  * Lists the DRPlacementControls that may conflict with this one. Any user can annotate a new one with any namespace, so
  * the annotation is trusted only where an ApplicationSet would be.
  */
-async function readNeighbours(
-  hub: Hub,
+async function readNeighbors(
+  hub: PlacementHubClient,
   self: DRPlacementControl,
   vrgNamespace: string,
-): Promise<Neighbour[]> {
+): Promise<DrpcNeighbor[]> {
   // A hub can have many. Only one whose name is a prefix of our ManifestWork's name can produce the same ManifestWork
   // name.
   const parts = `${self.metadata.name}-${vrgNamespace}`.split('-');
@@ -128,12 +135,12 @@ async function readNeighbours(
     Promise.all(selections.map((selection) => hub.list<DRPlacementControl>(DRPC, selection))),
     hub.list<DRPolicy>({ apiVersion: RAMEN_API, kind: 'DRPolicy' }),
   ]);
-  return neighboursOf(self, controls.flat(), policies).map((other) =>
+  return findDrpcNeighbors(self, controls.flat(), policies).map((other) =>
     hub.gitopsNamespaces.includes(other.namespace) ? other : { ...other, vrgNamespace: other.namespace },
   );
 }
 
-function unsupportedIn(answers: Record<string, ClusterAnswer>): Record<string, string> {
+function unsupportedByCluster(answers: Record<string, ClusterAnswer>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(answers).flatMap(([cluster, answer]) =>
       answer.kind === 'Found' && answer.vrg.unsupported !== undefined

@@ -1,8 +1,8 @@
-/** `placement.observeCluster`: reads the hub's state of a DRCluster (P14.2, P14.3). */
+/** `placement.observeDrCluster`: reads the hub's state of a DRCluster (P14.2, P14.3). */
 import { isFencedNow } from '../../api/placement/fenced.js';
-import { isHeard, viewState } from '../../api/placement/managed-objects.js';
+import { isManagedClusterAvailable, viewState } from '../../api/placement/managed-objects.js';
 import {
-  CLUSTER_WORK,
+  DR_CLUSTER_WORK_NAME,
   DRPC,
   NO_S3,
   RAMEN_API,
@@ -18,17 +18,22 @@ import type {
   RamenCondition,
 } from '../../api/placement/types.js';
 import type { DrClusterObservation } from '../../workflows/placement/contract-activities.js';
-import { claimantsOf, maintenanceWorks, modeIn, modeView } from './claims.js';
-import { fenceSpec, fenceStateIn } from './fence.js';
-import type { Hub } from './hub.js';
+import {
+  maintenanceClaimantsOf,
+  listMaintenanceWorks,
+  maintenanceModeInWork,
+  buildMaintenanceView,
+} from './claims.js';
+import { buildNetworkFenceSpec, fenceStateInWork } from './fence.js';
+import type { PlacementHubClient } from './hub.js';
 import { decisionFacts } from './decision.js';
-import { planOf } from '../../api/placement/recorded-plan.js';
+import { recordedPlanOf } from '../../api/placement/recorded-plan.js';
 import { ensureView } from './views.js';
-import { readSettings } from './settings.js';
-import { withProfile, type Stores } from './store.js';
+import { readRamenSettings } from './settings.js';
+import { withS3Profile, type S3StoreContext } from './store.js';
 
-export async function observeCluster(
-  stores: Stores,
+export async function observeDrCluster(
+  stores: S3StoreContext,
   { name, listsStore }: { name: string; listsStore: boolean },
 ): Promise<DrClusterObservation> {
   const { hub } = stores;
@@ -42,14 +47,14 @@ export async function observeCluster(
   const peers = [...new Set(own.flatMap(({ spec }) => spec.drClusters))]
     .filter((each) => each !== name)
     .sort();
-  const work = await hub.work(name, CLUSTER_WORK);
-  const fenceable = drCluster === undefined ? undefined : fenceSpec(drCluster, 'Fenced');
-  const fence = await fenceOf(hub, name, peers);
+  const work = await hub.work(name, DR_CLUSTER_WORK_NAME);
+  const fenceable = drCluster === undefined ? undefined : buildNetworkFenceSpec(drCluster, 'Fenced');
+  const fence = await readFence(hub, name, peers);
   // Read the claims first. A plan is recorded before it makes a claim, so none of these claims can be mistaken for one
   // without a plan.
-  const modes = await maintenanceWorks(hub, name);
+  const modes = await listMaintenanceWorks(hub, name);
   const drpcs = modes.length > 0 || fence !== undefined ? await hub.list<DRPlacementControl>(DRPC) : [];
-  const heldBy = fence === undefined ? undefined : await holderOf(hub, name, drpcs);
+  const heldBy = fence === undefined ? undefined : await findFenceHolder(hub, name, drpcs);
   return {
     at,
     leaseHeld,
@@ -59,13 +64,13 @@ export async function observeCluster(
       deleting: drCluster.metadata.deletionTimestamp !== undefined,
       generation: drCluster.metadata.generation ?? 0,
     }),
-    ...(listsStore && drCluster !== undefined && { store: await listStore(stores, drCluster) }),
+    ...(listsStore && drCluster !== undefined && { store: await probeStore(stores, drCluster) }),
     ...(work !== undefined && { clusterWork: clusterWorkFacts(work) }),
     fenceable:
       fenceable === undefined || fenceable.ok ? { ok: true } : { ok: false, message: fenceable.message },
     ...(fence !== undefined && { fence }),
     ...(heldBy !== undefined && { heldBy }),
-    maintenanceModes: await modesOf(hub, name, { works: modes, drpcs }),
+    maintenanceModes: await readMaintenanceModes(hub, name, { works: modes, drpcs }),
   };
 }
 
@@ -81,12 +86,12 @@ function clusterWorkFacts({
   };
 }
 
-async function listStore(
-  stores: Stores,
+async function probeStore(
+  stores: S3StoreContext,
   { spec }: DRCluster,
 ): Promise<NonNullable<DrClusterObservation['store']>> {
   if (spec.s3ProfileName === NO_S3) return { kind: 'NoS3' };
-  const read = await readSettings(stores.hub);
+  const read = await readRamenSettings(stores.hub);
   if (read.kind === 'bad') return { kind: 'Failed', message: read.message };
   const profile = read.settings.profiles.find(({ s3ProfileName }) => s3ProfileName === spec.s3ProfileName);
   if (profile === undefined)
@@ -94,13 +99,13 @@ async function listStore(
       kind: 'UnknownProfile',
       message: `spec.s3ProfileName: the Ramen config has no profile ${spec.s3ProfileName}; available: ${read.settings.profiles.map(({ s3ProfileName }) => s3ProfileName).join(', ') || 'none'}`,
     };
-  const listed = await withProfile(stores, profile, (store, signal) => store.list(signal));
+  const listed = await withS3Profile(stores, profile, (store, signal) => store.list(signal));
   if ('kind' in listed) return { kind: 'Failed', message: listed.message };
   return listed.ok ? { kind: 'Listed' } : { kind: 'Failed', message: listed.message };
 }
 
-async function fenceOf(
-  hub: Hub,
+async function readFence(
+  hub: PlacementHubClient,
   name: string,
   peers: readonly string[],
 ): Promise<DrClusterObservation['fence']> {
@@ -111,13 +116,15 @@ async function fenceOf(
       hub.view(peer, fenceViewName(name)),
       hub.managedCluster(peer),
     ]);
-    const shown = isHeard(managed) ? shownFence(view, fenceStateIn(work)) : {};
+    const observed = isManagedClusterAvailable(managed)
+      ? observedFenceResult(view, fenceStateInWork(work))
+      : {};
     return {
       peer,
       uid: work.metadata.uid ?? '',
       deleting: work.metadata.deletionTimestamp !== undefined,
-      state: fenceStateIn(work),
-      ...shown,
+      state: fenceStateInWork(work),
+      ...observed,
     };
   }
   return undefined;
@@ -127,7 +134,7 @@ async function fenceOf(
  * Returns the result for the state that the manifest requests. A NetworkFence has no observedGeneration, so its message
  * is used to determine which state the result is for.
  */
-function shownFence(
+function observedFenceResult(
   view: ManagedClusterView | undefined,
   state: string,
 ): { result?: string; message?: string } {
@@ -141,13 +148,13 @@ function shownFence(
 }
 
 /** Finds the DRPlacementControl that still needs the fence because two clusters would otherwise write (P14.2). */
-async function holderOf(
-  hub: Hub,
+async function findFenceHolder(
+  hub: PlacementHubClient,
   name: string,
   drpcs: readonly DRPlacementControl[],
 ): Promise<string | undefined> {
   for (const { metadata, spec } of drpcs) {
-    const plan = planOf({ metadata });
+    const plan = recordedPlanOf({ metadata });
     if (plan?.action !== 'Failover' || plan.dryRun || plan.target === name || !plan.clusters.includes(name))
       continue;
     if (plan.done !== undefined && plan.done !== 'Abandoned') continue;
@@ -159,35 +166,36 @@ async function holderOf(
   return undefined;
 }
 
-async function isFenced(hub: Hub, name: string): Promise<boolean> {
+async function isFenced(hub: PlacementHubClient, name: string): Promise<boolean> {
   const found = await hub.drCluster(name);
   return found !== undefined && isFencedNow(found);
 }
 
-async function modesOf(
-  hub: Hub,
+async function readMaintenanceModes(
+  hub: PlacementHubClient,
   name: string,
   { works, drpcs }: { works: readonly ManifestWork[]; drpcs: readonly DRPlacementControl[] },
 ): Promise<DrClusterObservation['maintenanceModes']> {
   const managed = await hub.managedCluster(name);
   const open = new Set(
     drpcs.flatMap(({ metadata }) => {
-      const plan = planOf({ metadata });
+      const plan = recordedPlanOf({ metadata });
       return plan?.uid === metadata.uid && plan?.done === undefined ? [metadata.uid ?? ''] : [];
     }),
   );
   return Promise.all(
     works.map(async (work) => {
-      const { targetID = '', storageProvisioner = '' } = modeIn(work) ?? {};
+      const { targetID = '', storageProvisioner = '' } = maintenanceModeInWork(work) ?? {};
       // Releasing the last claim deletes the view, and a new claim may have arrived in the meantime.
-      const isGoing = work.metadata.deletionTimestamp !== undefined;
-      const view = isGoing ? undefined : await ensureView(hub, modeView(name, targetID));
-      const isShown = isHeard(managed) && view !== undefined && viewState(view) === 'found';
-      const { state = 'Unknown', conditions = [] } = isShown
+      const isTerminating = work.metadata.deletionTimestamp !== undefined;
+      const view = isTerminating ? undefined : await ensureView(hub, buildMaintenanceView(name, targetID));
+      const isObserved =
+        isManagedClusterAvailable(managed) && view !== undefined && viewState(view) === 'found';
+      const { state = 'Unknown', conditions = [] } = isObserved
         ? ((view.status?.result as { status?: { state?: string; conditions?: RamenCondition[] } } | undefined)
             ?.status ?? {})
         : {};
-      const claims = claimantsOf(work);
+      const claims = maintenanceClaimantsOf(work);
       return {
         storageProvisioner,
         targetID,

@@ -1,8 +1,12 @@
 /** `placement.observe`: reads the hub's state of a DRPlacementControl and the VRGs on its clusters (P3). */
-import { conditionOf } from '../../api/placement/control.js';
+import { findRamenCondition } from '../../api/placement/control.js';
 import { isFencedNow } from '../../api/placement/fenced.js';
 import { schedulingIntervalMs } from '../../api/placement/policy.js';
-import { isHeard, otherOwnerOf, vrgInWork } from '../../api/placement/managed-objects.js';
+import {
+  isManagedClusterAvailable,
+  findOtherWorkOwner,
+  vrgInWork,
+} from '../../api/placement/managed-objects.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS, RAMEN_FINALIZERS } from '../../api/placement/names.js';
 import type {
   DRCluster,
@@ -18,54 +22,58 @@ import {
   type DrpcFacts,
   type HubClusterFacts,
   type HubFacts,
-  type Observation,
+  type PlacementObservation,
   type ObserveTask,
 } from '../../workflows/placement/contract-activities.js';
-import { claimsIn, maintenanceWorks } from './claims.js';
-import { answerOf } from './cluster-answer.js';
+import { findClaimedModes, listMaintenanceWorks } from './claims.js';
+import { toClusterAnswer } from './cluster-answer.js';
 import { decisionFacts } from './decision.js';
-import type { Hub } from './hub.js';
-import { judge } from './judge.js';
-import { readScene, type Scene } from './scene.js';
-import { bringAbout, renewView, vrgView } from './views.js';
-import { isSameManifest, rebuilt, usedClassesIn } from './vrg-current.js';
+import type { PlacementHubClient } from './hub.js';
+import { validateDrpcOnHub } from './judge.js';
+import { readDrpcContext, type DrpcContext } from './scene.js';
+import { reconcileView, recreateView, buildVrgView } from './views.js';
+import { isSameVrgManifest, rebuildVrgManifest, usedStorageClassesOf } from './vrg-current.js';
 import { workFacts } from './work-facts.js';
 
 /** How long to wait for the result of a new view (P3.4). */
 const FRESH_MS = 5000;
 
 /** Also creates or recreates views, as the task requests. */
-export async function observe(hub: Hub, task: ObserveTask, signal: AbortSignal): Promise<Observation> {
+export async function observeDrpc(
+  hub: PlacementHubClient,
+  task: ObserveTask,
+  signal: AbortSignal,
+): Promise<PlacementObservation> {
   const { namespace, name, uid } = task.authority.entity;
-  const scene = await readScene(hub, { namespace, name }, task.site, { isBrief: task.isBrief });
-  const asked = task.clusters === 'both' ? scene.clusters : task.clusters;
+  const scene = await readDrpcContext(hub, { namespace, name }, task.site, { isBrief: task.isBrief });
+  const queried = task.clusters === 'both' ? scene.clusters : task.clusters;
   const fresh = task.fresh === 'both' ? scene.clusters : task.fresh;
   const [answers, claims] = await Promise.all([
     Promise.all(
-      asked.map(async (cluster): Promise<[string, ClusterAnswer]> => {
+      queried.map(async (cluster): Promise<[string, ClusterAnswer]> => {
         const isNew = fresh.includes(cluster);
-        return [cluster, await ask(hub, { scene, cluster, isNew, task, signal })];
+        return [cluster, await queryCluster(hub, { scene, cluster, isNew, task, signal })];
       }),
     ),
     Promise.all(
       scene.clusters.map(async (cluster) =>
-        task.isBrief ? [] : claimsIn(await maintenanceWorks(hub, cluster), uid),
+        task.isBrief ? [] : findClaimedModes(await listMaintenanceWorks(hub, cluster), uid),
       ),
     ),
-    Promise.all((task.slowed ?? []).map((cluster) => slowView(hub, scene, cluster))),
+    Promise.all((task.slowed ?? []).map((cluster) => slowDownView(hub, scene, cluster))),
   ]);
   const clusters = Object.fromEntries(answers);
   return {
     at: new Date(hub.kube.now()).toISOString(),
     // Read after the views, so that no view is newer than the manifest it is compared with.
-    hub: await hubFacts(hub, scene, task, { answers: clusters, claims }),
+    hub: await readHubFacts(hub, scene, task, { answers: clusters, claims }),
     clusters,
   };
 }
 
-async function ask(
-  hub: Hub,
-  options: { scene: Scene; cluster: string; isNew: boolean; task: ObserveTask; signal: AbortSignal },
+async function queryCluster(
+  hub: PlacementHubClient,
+  options: { scene: DrpcContext; cluster: string; isNew: boolean; task: ObserveTask; signal: AbortSignal },
 ): Promise<ClusterAnswer> {
   const { scene, cluster, isNew, task, signal } = options;
   const awaited = task.awaited[cluster];
@@ -75,40 +83,40 @@ async function ask(
     isAsync: !scene.isMetro,
     ...(awaited !== undefined && { awaited }),
   };
-  if (managed === undefined) return answerOf(undefined, undefined, reading);
+  if (managed === undefined) return toClusterAnswer(undefined, undefined, reading);
   // Until the first placement, the names may turn out to belong to another DRPlacementControl, whose view must not be
   // touched (P2.9).
   const other =
     task.site.vrgNamespace === undefined
-      ? otherOwnerOf(await hub.work(cluster, scene.names.work), scene.names.drpc)
+      ? findOtherWorkOwner(await hub.work(cluster, scene.names.work), scene.names.drpc)
       : undefined;
   if (other !== undefined)
     return { kind: 'Unknown', reason: 'NoAnswer', message: `its view belongs to ${other}` };
-  const view = (isFast: boolean) => vrgView(cluster, scene.names, isFast ? 'fast' : 'slow');
+  const view = (isFast: boolean) => buildVrgView(cluster, scene.names, isFast ? 'fast' : 'slow');
   // An unavailable cluster would not answer a new view, so keep the old one for users to inspect.
-  if (isNew && isHeard(managed)) {
-    const renewed = await renewView(hub, view(task.pace === 'fast'), { waitMs: FRESH_MS, signal });
+  if (isNew && isManagedClusterAvailable(managed)) {
+    const renewed = await recreateView(hub, view(task.pace === 'fast'), { waitMs: FRESH_MS, signal });
     // The cluster may have become unavailable in the meantime.
-    return answerOf(await hub.managedCluster(cluster), renewed, reading);
+    return toClusterAnswer(await hub.managedCluster(cluster), renewed, reading);
   }
-  const asItIs = { ...reading, isNew: false };
+  const notFresh = { ...reading, isNew: false };
   const found = await hub.view(cluster, scene.names.view);
   const isFast =
     task.pace === 'untilProtected'
-      ? awaitsProtection(answerOf(managed, found, asItIs))
+      ? awaitsProtection(toClusterAnswer(managed, found, notFresh))
       : task.pace === 'fast';
-  return answerOf(managed, await bringAbout(hub, view(isFast), found), asItIs);
+  return toClusterAnswer(managed, await reconcileView(hub, view(isFast), found), notFresh);
 }
 
-async function slowView(hub: Hub, { names }: Scene, cluster: string): Promise<void> {
+async function slowDownView(hub: PlacementHubClient, { names }: DrpcContext, cluster: string): Promise<void> {
   const found = await hub.view(cluster, names.view);
-  if (found !== undefined) await bringAbout(hub, vrgView(cluster, names, 'slow'), found);
+  if (found !== undefined) await reconcileView(hub, buildVrgView(cluster, names, 'slow'), found);
 }
 
-async function hubFacts(
-  hub: Hub,
-  scene: Scene,
-  { authority: { desired, retire }, judge: judgedBy, isBrief }: ObserveTask,
+async function readHubFacts(
+  hub: PlacementHubClient,
+  scene: DrpcContext,
+  { authority: { desired, retire }, judge: validation, isBrief }: ObserveTask,
   { answers, claims }: { answers: Record<string, ClusterAnswer>; claims: string[][] },
 ): Promise<HubFacts> {
   const placementName = desired.spec.placement;
@@ -121,10 +129,10 @@ async function hubFacts(
     Promise.all(clusters.map((cluster) => hub.work(cluster, names.work))),
   ]);
   const byCluster = Object.fromEntries(clusters.map((cluster, index) => [cluster, works[index]]));
-  const ofClusters = await Promise.all(
+  const clusterEntries = await Promise.all(
     clusters.map(async (cluster, index): Promise<[string, HubClusterFacts]> => [
       cluster,
-      await clusterFacts(hub, {
+      await readClusterFacts(hub, {
         scene,
         cluster,
         works: byCluster,
@@ -136,9 +144,9 @@ async function hubFacts(
     ]),
   );
   const judgement =
-    judgedBy === undefined
+    validation === undefined
       ? undefined
-      : await judge(hub, judgedBy, { scene, placement, decisions, works, answers });
+      : await validateDrpcOnHub(hub, validation, { scene, placement, decisions, works, answers });
   return {
     leaseHeld: lease.isHeld,
     leaseRenewedAt: lease.renewedAt,
@@ -147,14 +155,14 @@ async function hubFacts(
     ...(policy !== undefined && { policy: policyFacts(policy, scene.isMetro) }),
     ...(placement !== undefined && { placement: placementFacts(placement, names.drpc) }),
     decision: decisionFacts(decisions),
-    clusters: Object.fromEntries(ofClusters),
+    clusters: Object.fromEntries(clusterEntries),
     ...(judgement !== undefined && { judgement }),
   };
 }
 
-interface ClusterScene {
+interface ClusterFactsInput {
   isRetiring: boolean;
-  scene: Scene;
+  scene: DrpcContext;
   cluster: string;
   works: Record<string, ManifestWork | undefined>;
   claims: string[];
@@ -162,9 +170,9 @@ interface ClusterScene {
   answers: Record<string, ClusterAnswer>;
 }
 
-async function clusterFacts(
-  hub: Hub,
-  { scene, cluster, works, claims, answers, isRetiring, isBrief }: ClusterScene,
+async function readClusterFacts(
+  hub: PlacementHubClient,
+  { scene, cluster, works, claims, answers, isRetiring, isBrief }: ClusterFactsInput,
 ): Promise<HubClusterFacts> {
   const { names, drClusters } = scene;
   const [namespaceWork, view] = await Promise.all([
@@ -179,9 +187,9 @@ async function clusterFacts(
       work: workFacts(work, (vrg) => {
         // Manifests are synced with the spec only while the placement is idle.
         if (isBrief) return true;
-        const usedClasses = usedClassesIn(answers[cluster]);
-        const built = rebuilt({ scene, cluster, before: vrg, peer: vrgInWork(peer), usedClasses });
-        return built === undefined || isSameManifest(built, vrg);
+        const usedClasses = usedStorageClassesOf(answers[cluster]);
+        const built = rebuildVrgManifest({ scene, cluster, before: vrg, peer: vrgInWork(peer), usedClasses });
+        return built === undefined || isSameVrgManifest(built, vrg);
       }),
     }),
     ...(namespaceWork?.metadata.uid !== undefined && { namespaceWork: namespaceWork.metadata.uid }),
@@ -244,9 +252,9 @@ function drpcFacts({ metadata, status }: DRPlacementControl): DrpcFacts {
   const [available, peerReady] = [condition('Available'), condition('PeerReady')];
   return {
     generation: metadata.generation ?? 0,
-    isStatusStale: conditionOf({ status }, 'Progressing')?.observedGeneration === undefined,
+    isStatusStale: findRamenCondition({ status }, 'Progressing')?.observedGeneration === undefined,
     deleting: metadata.deletionTimestamp !== undefined,
-    ...defined({
+    ...omitUndefined({
       plan: text(PLACEMENT_ANNOTATIONS.plan)?.slice(0, MAX_PLAN),
       lastAction: text(RAMEN_ANNOTATIONS.lastAction),
       lastCluster: text(RAMEN_ANNOTATIONS.lastCluster),
@@ -257,11 +265,11 @@ function drpcFacts({ metadata, status }: DRPlacementControl): DrpcFacts {
       preferredDecision: status?.preferredDecision?.clusterName,
       lastGroupSyncTime: status?.lastGroupSyncTime,
     }),
-    conditions: defined({ Available: available, PeerReady: peerReady }),
+    conditions: omitUndefined({ Available: available, PeerReady: peerReady }),
   };
 }
 
-function defined<T extends Record<string, unknown>>(fields: T): { [K in keyof T]?: NonNullable<T[K]> } {
+function omitUndefined<T extends Record<string, unknown>>(fields: T): { [K in keyof T]?: NonNullable<T[K]> } {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as {
     [K in keyof T]?: NonNullable<T[K]>;
   };

@@ -1,19 +1,19 @@
 import { RAMEN_ANNOTATIONS, RAMEN_FINALIZERS } from '../../api/placement/names.js';
 import type { WriteResult } from '../../workflows/placement/contract-activities.js';
-import { KEYS, type Hub } from './hub.js';
-import { markOf } from './marks.js';
-import { retried } from './retried.js';
+import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
+import { drpcOwnerAnnotations } from './marks.js';
+import { retryHubWrite } from './retried.js';
 
 /**
  * Adds the finalizer and owner annotations to a Placement (P1.5). Rejects a Placement that belongs to another
  * DRPlacementControl.
  */
 export function markPlacement(
-  hub: Hub,
+  hub: PlacementHubClient,
   place: { namespace: string; name: string },
   drpc: { namespace: string; name: string },
 ): Promise<WriteResult> {
-  return retried(async () => {
+  return retryHubWrite(async () => {
     const found = await hub.placement(place);
     const where = `Placement ${place.namespace}/${place.name}`;
     if (found === undefined) return { kind: 'Missing', message: `${where} does not exist` };
@@ -29,12 +29,12 @@ export function markPlacement(
     if (finalizers.includes(RAMEN_FINALIZERS.drpc) && name !== undefined) return { kind: 'Unchanged' };
     if (deletionTimestamp !== undefined) return { kind: 'Deleting', message: `${where} is being deleted` };
     await hub.kube.patch(
-      KEYS.placement(place),
+      HUB_OBJECT_KEYS.placement(place),
       {
         metadata: {
           resourceVersion,
           finalizers: [...new Set([...finalizers, RAMEN_FINALIZERS.drpc])],
-          annotations: markOf(drpc),
+          annotations: drpcOwnerAnnotations(drpc),
         },
       },
       { kind: 'merge' },

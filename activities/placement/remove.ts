@@ -1,6 +1,6 @@
 /** `placement.remove`: requests deletion, by UID, of objects that Drover created (P12). */
 import {
-  CLUSTER_WORK,
+  DR_CLUSTER_WORK_NAME,
   RAMEN_ANNOTATIONS,
   RAMEN_FINALIZERS,
   fenceViewName,
@@ -9,36 +9,40 @@ import {
 import { isConflict } from '../../kube/error.js';
 import type { ObjectKey } from '../../kube/object.js';
 import type { RemoveResult, RemoveTask } from '../../workflows/placement/contract-activities.js';
-import { KEYS, type Hub, type Names } from './hub.js';
+import { HUB_OBJECT_KEYS, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
 
-export async function remove(
-  hub: Hub,
+export async function removePlacementTarget(
+  hub: PlacementHubClient,
   target: RemoveTask['target'],
-  where: { names: Names; placement: string },
+  where: { names: DrpcObjectNames; placement: string },
 ): Promise<RemoveResult> {
   const { names } = where;
   switch (target.kind) {
     case 'vrgWork':
-      return removeObject(hub, KEYS.work(target.cluster, names.work), target.uid);
+      return removeObject(hub, HUB_OBJECT_KEYS.work(target.cluster, names.work), target.uid);
     case 'namespaceWork':
-      return removeObject(hub, KEYS.work(target.cluster, names.namespaceWork), target.uid);
+      return removeObject(hub, HUB_OBJECT_KEYS.work(target.cluster, names.namespaceWork), target.uid);
     case 'view':
-      return removeObject(hub, KEYS.view(target.cluster, names.view), target.uid);
+      return removeObject(hub, HUB_OBJECT_KEYS.view(target.cluster, names.view), target.uid);
     case 'placement':
-      return unmark(hub, { namespace: names.drpc.namespace, name: where.placement }, target.uid);
+      return unmarkPlacement(hub, { namespace: names.drpc.namespace, name: where.placement }, target.uid);
     case 'fenceWork': {
       const cluster = names.drpc.name;
-      await hub.kube.delete(KEYS.view(target.peer, fenceViewName(cluster)));
-      return removeObject(hub, KEYS.work(target.peer, fenceWorkName(cluster, target.peer)), target.uid);
+      await hub.kube.delete(HUB_OBJECT_KEYS.view(target.peer, fenceViewName(cluster)));
+      return removeObject(
+        hub,
+        HUB_OBJECT_KEYS.work(target.peer, fenceWorkName(cluster, target.peer)),
+        target.uid,
+      );
     }
     case 'clusterWork':
-      return removeObject(hub, KEYS.work(names.drpc.name, CLUSTER_WORK), target.uid);
+      return removeObject(hub, HUB_OBJECT_KEYS.work(names.drpc.name, DR_CLUSTER_WORK_NAME), target.uid);
     default:
       return target satisfies never;
   }
 }
 
-async function removeObject(hub: Hub, key: ObjectKey, uid: string): Promise<RemoveResult> {
+async function removeObject(hub: PlacementHubClient, key: ObjectKey, uid: string): Promise<RemoveResult> {
   try {
     return { kind: (await hub.kube.delete(key, { uid })) ? 'Requested' : 'Gone' };
   } catch (error) {
@@ -49,8 +53,8 @@ async function removeObject(hub: Hub, key: ObjectKey, uid: string): Promise<Remo
 }
 
 /** Removes the finalizer and owner annotations from a Placement. */
-async function unmark(
-  hub: Hub,
+async function unmarkPlacement(
+  hub: PlacementHubClient,
   place: { namespace: string; name: string },
   uid: string,
 ): Promise<RemoveResult> {
@@ -61,7 +65,7 @@ async function unmark(
     finalizers.includes(RAMEN_FINALIZERS.drpc) || annotations[RAMEN_ANNOTATIONS.drpcName] !== undefined;
   if (!isMarked) return { kind: 'Gone' };
   await hub.kube.patch(
-    KEYS.placement(place),
+    HUB_OBJECT_KEYS.placement(place),
     {
       metadata: {
         resourceVersion,

@@ -1,14 +1,14 @@
 import { isAlreadyExists, isConflict } from '../../kube/error.js';
 import type { WriteResult } from '../../workflows/placement/contract-activities.js';
 
-const TRIES = 5;
+const MAX_ATTEMPTS = 5;
 
 /**
  * Repeats a read-modify-write after an update conflict or a concurrent create (P3.1). `write` returns `again` to
  * request another attempt.
  */
-export async function retried(write: () => Promise<WriteResult | 'again'>): Promise<WriteResult> {
-  for (let n = 0; n < TRIES; n += 1) {
+export async function retryHubWrite(write: () => Promise<WriteResult | 'again'>): Promise<WriteResult> {
+  for (let n = 0; n < MAX_ATTEMPTS; n += 1) {
     try {
       const result = await write();
       if (result !== 'again') return result;
@@ -16,5 +16,5 @@ export async function retried(write: () => Promise<WriteResult | 'again'>): Prom
       if (!isConflict(error) && !isAlreadyExists(error)) throw error;
     }
   }
-  return { kind: 'Conflict', message: `update conflict after ${TRIES} attempts` };
+  return { kind: 'Conflict', message: `update conflict after ${MAX_ATTEMPTS} attempts` };
 }

@@ -71,7 +71,7 @@ export async function openS3(profile: S3Profile, credentials: S3Credentials): Pr
         return await unpack(key, Body as Readable);
       } catch (error) {
         if (isObject(error) && error['name'] === 'NoSuchKey') return { kind: 'none' };
-        return unknown(`${key}: ${textOf(error)}`);
+        return unknown(`${key}: ${describeS3Error(error)}`);
       }
     },
     async list(abortSignal) {
@@ -79,7 +79,7 @@ export async function openS3(profile: S3Profile, credentials: S3Credentials): Pr
         await client.send(new ListObjectsV2Command({ ...bucket, MaxKeys: 1 }), { abortSignal });
         return { ok: true };
       } catch (error) {
-        return { ok: false, message: `bucket ${profile.s3Bucket} at ${endpoint}: ${textOf(error)}` };
+        return { ok: false, message: `bucket ${profile.s3Bucket} at ${endpoint}: ${describeS3Error(error)}` };
       }
     },
     close: () => client.destroy(),
@@ -88,7 +88,7 @@ export async function openS3(profile: S3Profile, credentials: S3Credentials): Pr
 
 const unknown = (message: string): StoredVrg => ({ kind: 'unknown', message });
 
-function textOf(error: unknown): string {
+function describeS3Error(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return error.name === 'AbortError' ? 'request timed out' : `${error.name}: ${error.message}`.slice(0, 300);
 }
@@ -111,7 +111,7 @@ async function unpack(key: string, body: Readable): Promise<StoredVrg> {
       chunks.push(chunk as Buffer);
     }
   } catch (error) {
-    return unknown(`${key} is not valid gzip: ${textOf(error)}`);
+    return unknown(`${key} is not valid gzip: ${describeS3Error(error)}`);
   } finally {
     body.destroy();
   }

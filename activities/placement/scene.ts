@@ -2,13 +2,13 @@
 import { vrgNamespaceOf } from '../../api/placement/control.js';
 import { isMetro } from '../../api/placement/policy.js';
 import { vrgInWork } from '../../api/placement/managed-objects.js';
-import { RAMEN_ANNOTATIONS, RAMEN_LABELS, workName } from '../../api/placement/names.js';
+import { RAMEN_ANNOTATIONS, RAMEN_LABELS, vrgWorkName } from '../../api/placement/names.js';
 import type { DRCluster, DRPlacementControl, DRPolicy } from '../../api/placement/types.js';
-import type { Site } from '../../workflows/placement/contract-activities.js';
-import { namesOf, type Hub, type Names } from './hub.js';
-import { planOf } from '../../api/placement/recorded-plan.js';
+import type { PlacementSite } from '../../workflows/placement/contract-activities.js';
+import { drpcObjectNames, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
+import { recordedPlanOf } from '../../api/placement/recorded-plan.js';
 
-export interface Scene {
+export interface DrpcContext {
   /** Undefined if it was deleted. */
   drpc: DRPlacementControl | undefined;
   policy: DRPolicy | undefined;
@@ -16,7 +16,7 @@ export interface Scene {
   drClusters: DRCluster[];
   /** Names of both clusters, or fewer if they cannot be determined. */
   clusters: string[];
-  names: Names;
+  names: DrpcObjectNames;
   isMetro: boolean;
   /** Set if the ApplicationSet deploys to a different namespace and is not trusted to do so. */
   untrustedDestination?: string;
@@ -27,12 +27,12 @@ export interface Scene {
  *
  * @param options.isBrief read DRClusters only for Metro DR
  */
-export async function readScene(
-  hub: Hub,
+export async function readDrpcContext(
+  hub: PlacementHubClient,
   place: { namespace: string; name: string },
-  site: Site,
+  site: PlacementSite,
   { isBrief = false }: { isBrief?: boolean | undefined } = {},
-): Promise<Scene> {
+): Promise<DrpcContext> {
   const drpc = await hub.drpc(place);
   const policyName = drpc?.spec.drPolicyRef.name;
   const policy = policyName === undefined ? undefined : await hub.policy(policyName);
@@ -52,7 +52,7 @@ export async function readScene(
     drClusters,
     clusters: [...clusters],
     untrustedDestination,
-    names: namesOf(place, vrgNamespace),
+    names: drpcObjectNames(place, vrgNamespace),
     isMetro: metro,
   };
 }
@@ -70,7 +70,7 @@ interface ApplicationSet {
  * namespace.
  */
 async function findNamespace(
-  hub: Hub,
+  hub: PlacementHubClient,
   drpc: DRPlacementControl,
   clusters: readonly string[],
 ): Promise<{ vrgNamespace: string; untrustedDestination?: string }> {
@@ -86,10 +86,10 @@ async function findNamespace(
         clusterDecisionResource?.labelSelector?.matchLabels?.[RAMEN_LABELS.placement] === placement,
     ),
   )?.spec?.template?.spec?.destination?.namespace;
-  const said = vrgNamespaceOf(drpc);
+  const recorded = vrgNamespaceOf(drpc);
   const isTrusted = destination === undefined || destination === own || hub.gitopsNamespaces.includes(own);
-  if (isTrusted && said === (destination ?? own)) return { vrgNamespace: said };
-  if (await hasOwnWork(hub, drpc, clusters)) return { vrgNamespace: said };
+  if (isTrusted && recorded === (destination ?? own)) return { vrgNamespace: recorded };
+  if (await hasOwnWork(hub, drpc, clusters)) return { vrgNamespace: recorded };
   return isTrusted
     ? { vrgNamespace: destination ?? own }
     : { vrgNamespace: own, untrustedDestination: destination };
@@ -99,16 +99,23 @@ async function findNamespace(
  * Returns the clusters of the recorded plan. The object's creator can forge the plan, so an existing manifest must
  * confirm it.
  */
-async function recordedClusters(hub: Hub, drpc: DRPlacementControl | undefined): Promise<readonly string[]> {
-  const clusters = planOf(drpc)?.clusters ?? [];
+async function recordedClusters(
+  hub: PlacementHubClient,
+  drpc: DRPlacementControl | undefined,
+): Promise<readonly string[]> {
+  const clusters = recordedPlanOf(drpc)?.clusters ?? [];
   return drpc !== undefined && (await hasOwnWork(hub, drpc, clusters)) ? clusters : [];
 }
 
 /** Whether one of the clusters has a manifest for this exact object in the namespace that the object declares. */
-async function hasOwnWork(hub: Hub, drpc: DRPlacementControl, clusters: readonly string[]): Promise<boolean> {
+async function hasOwnWork(
+  hub: PlacementHubClient,
+  drpc: DRPlacementControl,
+  clusters: readonly string[],
+): Promise<boolean> {
   const { name, uid } = drpc.metadata;
   const works = await Promise.all(
-    clusters.map((cluster) => hub.work(cluster, workName(name, vrgNamespaceOf(drpc)))),
+    clusters.map((cluster) => hub.work(cluster, vrgWorkName(name, vrgNamespaceOf(drpc)))),
   );
   return works.some((work) => vrgInWork(work)?.metadata.annotations?.[RAMEN_ANNOTATIONS.drpcUid] === uid);
 }

@@ -4,12 +4,14 @@ import { readYaml } from '../../api/core/yaml.js';
 import { RAMEN_SETTINGS } from '../../api/placement/names.js';
 import type { RamenSettings, S3Profile } from '../../api/placement/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import type { Hub } from './hub.js';
+import type { PlacementHubClient } from './hub.js';
 
-export type ReadSettings = { kind: 'read'; settings: RamenSettings } | { kind: 'bad'; message: string };
+export type RamenSettingsResult =
+  | { kind: 'read'; settings: RamenSettings }
+  | { kind: 'bad'; message: string };
 
 /** Reads the ConfigMap. A missing or unparsable ConfigMap is reported; there are no defaults. */
-export async function readSettings(hub: Hub): Promise<ReadSettings> {
+export async function readRamenSettings(hub: PlacementHubClient): Promise<RamenSettingsResult> {
   const { ramenNamespace: namespace } = hub;
   const where = `ConfigMap ${namespace}/${RAMEN_SETTINGS.configMap}`;
   const found = await hub.get<KubeObject & { data?: Record<string, string> }>({
@@ -21,13 +23,13 @@ export async function readSettings(hub: Hub): Promise<ReadSettings> {
   if (found === undefined) return { kind: 'bad', message: `${where} does not exist; create it` };
   const text = found.data?.[RAMEN_SETTINGS.key];
   if (text === undefined) return { kind: 'bad', message: `${where} has no key ${RAMEN_SETTINGS.key}` };
-  const settings = parseSettings(text);
+  const settings = parseRamenSettings(text);
   return settings.kind === 'bad'
     ? { kind: 'bad', message: `${where}, ${RAMEN_SETTINGS.key}: ${settings.message}` }
     : settings;
 }
 
-export function parseSettings(text: string): ReadSettings {
+export function parseRamenSettings(text: string): RamenSettingsResult {
   const read = readYaml(text);
   if (!read.ok) return { kind: 'bad', message: read.problem };
   if (!isObject(read.value)) return { kind: 'bad', message: 'is not a mapping' };

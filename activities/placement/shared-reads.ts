@@ -12,18 +12,18 @@ export function createSharedReads(): SharedRead {
   const reads = new Map<string, { ended: Promise<void>; next?: Promise<unknown> }>();
 
   function begin<T>(key: string, read: () => Promise<T>): Promise<T> {
-    const answer = read();
+    const result = read();
     const end = (): void => {
       if (reads.get(key)?.next === undefined) reads.delete(key);
     };
-    reads.set(key, { ended: answer.then(end, end) });
-    return answer;
+    reads.set(key, { ended: result.then(end, end) });
+    return result;
   }
 
   return <T>(key: string, read: () => Promise<T>): Promise<T> => {
-    const underWay = reads.get(key);
-    if (underWay === undefined) return begin(key, read);
-    underWay.next ??= underWay.ended.then(() => begin(key, read));
-    return underWay.next as Promise<T>;
+    const inFlight = reads.get(key);
+    if (inFlight === undefined) return begin(key, read);
+    inFlight.next ??= inFlight.ended.then(() => begin(key, read));
+    return inFlight.next as Promise<T>;
   };
 }

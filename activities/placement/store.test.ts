@@ -5,8 +5,8 @@ import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { VolumeReplicationGroup } from '../../api/placement/types.js';
 import { MAX_STORED_BYTES, MAX_UNPACKED_BYTES, openS3, type S3Store, type StoredVrg } from './s3.js';
-import { parseSettings } from './settings.js';
-import { newestOf } from './store.js';
+import { parseRamenSettings } from './settings.js';
+import { selectNewestPrimary } from './store.js';
 
 const vrg = (lastUpdateTime: string, replicationState = 'primary'): VolumeReplicationGroup => ({
   metadata: { name: 'shop' },
@@ -21,12 +21,14 @@ describe('finding the newest primary across S3 stores', () => {
   it('returns the most recently updated primary, even if another store is unavailable [P3.7] [#533] [#1151]', () => {
     const [older, newer] = [vrg('2026-01-01T00:00:00Z'), vrg('2026-01-02T00:00:00Z')];
     const answers = [found(older), UNKNOWN, found(newer)].map((answer, n) => ({ name: `s${n}`, answer }));
-    expect(newestOf(answers)).toEqual({ kind: 'found', vrg: newer, profile: 's2' });
+    expect(selectNewestPrimary(answers)).toEqual({ kind: 'found', vrg: newer, profile: 's2' });
   });
 
   it('returns none only if every store reports none [P3.7]', () => {
-    expect(newestOf([NONE, NONE].map((answer) => ({ name: 's', answer })))).toEqual({ kind: 'none' });
-    expect(newestOf([NONE, UNKNOWN].map((answer) => ({ name: 's', answer })))).toEqual({
+    expect(selectNewestPrimary([NONE, NONE].map((answer) => ({ name: 's', answer })))).toEqual({
+      kind: 'none',
+    });
+    expect(selectNewestPrimary([NONE, UNKNOWN].map((answer) => ({ name: 's', answer })))).toEqual({
       kind: 'unknown',
       message: 's: request timed out',
     });
@@ -36,7 +38,7 @@ describe('finding the newest primary across S3 stores', () => {
     const secondary = vrg('2026-01-02T00:00:00Z', 'secondary');
     const test = vrg('2026-01-03T00:00:00Z');
     test.spec.dryRun = true;
-    expect(newestOf([secondary, test].map((one) => ({ name: 's', answer: found(one) })))).toEqual({
+    expect(selectNewestPrimary([secondary, test].map((one) => ({ name: 's', answer: found(one) })))).toEqual({
       kind: 'none',
     });
   });
@@ -114,7 +116,7 @@ s3StoreProfiles:
 - {s3ProfileName: s3-e, s3Bucket: east, s3CompatibleEndpoint: "http://s", s3Region: r, s3SecretRef: {name: keys, namespace: ns}}
 `;
   it("accepts Ramen's format [P1.7]", () => {
-    expect(parseSettings(text)).toMatchObject({
+    expect(parseRamenSettings(text)).toMatchObject({
       kind: 'read',
       settings: { opsNamespace: 'ramen-ops', multiNamespace: true, profiles: [{ s3ProfileName: 's3-e' }] },
     });
@@ -127,7 +129,7 @@ s3StoreProfiles:
     ['[', 'must end with a ]'],
     ['3', 'is not a mapping'],
   ])('rejects %j and locates the error [P1.7]', (bad, message) => {
-    const read = parseSettings(bad);
+    const read = parseRamenSettings(bad);
     expect(read.kind === 'bad' && read.message).toContain(message);
   });
 });

@@ -2,15 +2,15 @@
  * Access to the S3 stores of profiles: loads credentials, queries all stores in parallel and finds the newest primary
  * VRG (P3.7).
  */
-import { NO_S3, storeKey } from '../../api/placement/names.js';
+import { NO_S3, vrgStoreKey } from '../../api/placement/names.js';
 import type { DRCluster, S3Profile, VolumeReplicationGroup } from '../../api/placement/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { withBoundedSignal } from '../core/bounded-signal.js';
-import type { Hub } from './hub.js';
+import type { PlacementHubClient } from './hub.js';
 import { openS3, type S3Store, type StoredVrg } from './s3.js';
-import { readSettings } from './settings.js';
+import { readRamenSettings } from './settings.js';
 
-const STORE_MS = 10_000;
+const STORE_TIMEOUT_MS = 10_000;
 
 /** The newest primary VRG across all stores. */
 export type NewestPrimary =
@@ -18,14 +18,14 @@ export type NewestPrimary =
   | { kind: 'none' }
   | { kind: 'unknown'; message: string };
 
-export interface Stores {
-  hub: Hub;
+export interface S3StoreContext {
+  hub: PlacementHubClient;
   signal: AbortSignal;
 }
 
 /** Opens a profile's store with the credentials in its Secret, or reports why it cannot. */
-export async function openProfile(
-  { hub }: Stores,
+export async function openS3Profile(
+  { hub }: S3StoreContext,
   profile: S3Profile,
 ): Promise<{ kind: 'open'; store: S3Store } | { kind: 'failed'; message: string }> {
   const { name, namespace = hub.ramenNamespace } = profile.s3SecretRef;
@@ -46,15 +46,15 @@ export async function openProfile(
 }
 
 /** Calls `run` with a profile's store, then closes the store. */
-export async function withProfile<T>(
-  stores: Stores,
+export async function withS3Profile<T>(
+  stores: S3StoreContext,
   profile: S3Profile,
   run: (store: S3Store, signal: AbortSignal) => Promise<T>,
 ): Promise<T | { kind: 'failed'; message: string }> {
-  const opened = await openProfile(stores, profile);
+  const opened = await openS3Profile(stores, profile);
   if (opened.kind === 'failed') return opened;
   try {
-    return await withBoundedSignal(stores.signal, STORE_MS, (signal) => run(opened.store, signal));
+    return await withBoundedSignal(stores.signal, STORE_TIMEOUT_MS, (signal) => run(opened.store, signal));
   } finally {
     opened.store.close();
   }
@@ -64,35 +64,35 @@ export async function withProfile<T>(
  * Queries the stores of both clusters in parallel. Any copy is enough, but `none` requires every store to report that
  * it has none.
  */
-export async function newestPrimary(
-  stores: Stores,
+export async function findNewestPrimary(
+  stores: S3StoreContext,
   drpc: { name: string; vrgNamespace: string },
   drClusters: readonly DRCluster[],
 ): Promise<NewestPrimary> {
-  const read = await readSettings(stores.hub);
+  const read = await readRamenSettings(stores.hub);
   if (read.kind === 'bad') return { kind: 'unknown', message: read.message };
   const names = [...new Set(drClusters.map(({ spec }) => spec.s3ProfileName))].filter(
     (name) => name !== NO_S3,
   );
   if (names.length === 0)
     return { kind: 'unknown', message: `both clusters have profile ${NO_S3}: nothing is stored` };
-  const key = storeKey(drpc.vrgNamespace, drpc.name);
+  const key = vrgStoreKey(drpc.vrgNamespace, drpc.name);
   const answers = await Promise.all(
     names.map(async (name): Promise<{ name: string; answer: StoredVrg }> => {
       const profile = read.settings.profiles.find(({ s3ProfileName }) => s3ProfileName === name);
       if (profile === undefined)
         return { name, answer: { kind: 'unknown', message: `the Ramen config has no profile ${name}` } };
-      const answer = await withProfile(stores, profile, (store, signal) => store.read(key, signal));
+      const answer = await withS3Profile(stores, profile, (store, signal) => store.read(key, signal));
       return {
         name,
         answer: answer.kind === 'failed' ? { kind: 'unknown', message: answer.message } : answer,
       };
     }),
   );
-  return newestOf(answers);
+  return selectNewestPrimary(answers);
 }
 
-export function newestOf(answers: readonly { name: string; answer: StoredVrg }[]): NewestPrimary {
+export function selectNewestPrimary(answers: readonly { name: string; answer: StoredVrg }[]): NewestPrimary {
   const primaries = answers
     .flatMap(({ name, answer }) => (answer.kind === 'found' ? [{ profile: name, vrg: answer.vrg }] : []))
     .filter(({ vrg }) => vrg.spec.replicationState === 'primary' && vrg.spec.dryRun !== true)

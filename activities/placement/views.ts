@@ -6,23 +6,23 @@ import { OCM_APIS, RAMEN_GROUP, RAMEN_LABELS } from '../../api/placement/names.j
 import type { ManagedClusterView } from '../../api/placement/types.js';
 import { isAlreadyExists } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
-import { KEYS, type Hub, type Names } from './hub.js';
-import { markOf } from './marks.js';
+import { HUB_OBJECT_KEYS, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
+import { drpcOwnerAnnotations } from './marks.js';
 
 /** Backoff for polling a new view. A healthy agent responds within the first interval. */
-const LOOK = { minMs: 40, maxMs: 500 };
+const POLL_BACKOFF = { minMs: 40, maxMs: 500 };
 const UPDATE_SECONDS = { fast: 1, slow: 30 } as const;
 
 /** How often the agent refreshes a view: `fast` while a step is waiting, otherwise `slow`. */
-export type Pace = keyof typeof UPDATE_SECONDS;
+export type ViewUpdateRate = keyof typeof UPDATE_SECONDS;
 
-export const vrgView = (cluster: string, names: Names, pace: Pace): KubeObject => ({
+export const buildVrgView = (cluster: string, names: DrpcObjectNames, pace: ViewUpdateRate): KubeObject => ({
   apiVersion: OCM_APIS.view,
   kind: 'ManagedClusterView',
   metadata: {
     name: names.view,
     namespace: cluster,
-    annotations: markOf(names.drpc),
+    annotations: drpcOwnerAnnotations(names.drpc),
     labels: { [RAMEN_LABELS.createdByRamen]: 'true', [RAMEN_LABELS.excludeFromBackup]: 'true' },
   },
   spec: {
@@ -38,14 +38,17 @@ export const vrgView = (cluster: string, names: Names, pace: Pace): KubeObject =
 });
 
 /** Ensures that a view exists with the given update interval, and returns its current state. */
-export async function ensureView(hub: Hub, view: KubeObject): Promise<ManagedClusterView | undefined> {
+export async function ensureView(
+  hub: PlacementHubClient,
+  view: KubeObject,
+): Promise<ManagedClusterView | undefined> {
   const { namespace = '', name } = view.metadata;
-  return bringAbout(hub, view, await hub.view(namespace, name));
+  return reconcileView(hub, view, await hub.view(namespace, name));
 }
 
 /** Like {@link ensureView}, for a view that the caller has just read. */
-export async function bringAbout(
-  hub: Hub,
+export async function reconcileView(
+  hub: PlacementHubClient,
   view: KubeObject & { spec?: unknown },
   found: ManagedClusterView | undefined,
 ): Promise<ManagedClusterView | undefined> {
@@ -59,10 +62,10 @@ export async function bringAbout(
   if (isAsWanted) return found;
   // No resourceVersion precondition: a conflict with the agent's status update would leave the view fast for as long as
   // the placement is idle.
-  return hub.kube.patch(KEYS.view(namespace, name), { spec: { scope } }, { kind: 'merge' });
+  return hub.kube.patch(HUB_OBJECT_KEYS.view(namespace, name), { spec: { scope } }, { kind: 'merge' });
 }
 
-async function create(hub: Hub, view: KubeObject): Promise<ManagedClusterView | undefined> {
+async function create(hub: PlacementHubClient, view: KubeObject): Promise<ManagedClusterView | undefined> {
   try {
     return await hub.kube.create<ManagedClusterView>(view);
   } catch (error) {
@@ -75,27 +78,27 @@ async function create(hub: Hub, view: KubeObject): Promise<ManagedClusterView | 
  * Recreates a view and waits for the agent's result. Returns the new view, or undefined if the old one could not be
  * replaced in time.
  */
-export async function renewView(
-  hub: Hub,
+export async function recreateView(
+  hub: PlacementHubClient,
   view: KubeObject,
   { waitMs, signal }: { waitMs: number; signal: AbortSignal },
 ): Promise<ManagedClusterView | undefined> {
   const { namespace = '', name } = view.metadata;
   const end = Date.now() + waitMs;
-  await hub.kube.delete(KEYS.view(namespace, name));
+  await hub.kube.delete(HUB_OBJECT_KEYS.view(namespace, name));
   let uid: string | undefined;
   let newest: ManagedClusterView | undefined;
-  for (let looks = 1; !signal.aborted; looks += 1) {
+  for (let polls = 1; !signal.aborted; polls += 1) {
     // A third-party finalizer can keep the old view around, and its result proves nothing.
-    const made = uid === undefined ? await create(hub, view) : await hub.view(namespace, name);
-    if (made !== undefined && made.metadata.deletionTimestamp === undefined) {
-      uid ??= made.metadata.uid;
+    const current = uid === undefined ? await create(hub, view) : await hub.view(namespace, name);
+    if (current !== undefined && current.metadata.deletionTimestamp === undefined) {
+      uid ??= current.metadata.uid;
       // If another writer has replaced the view in the meantime, that one is also newer than this call.
-      newest = made;
-      if (viewState(made) !== 'processing') return made;
+      newest = current;
+      if (viewState(current) !== 'processing') return current;
     } else uid = undefined;
     if (Date.now() >= end) return newest;
-    await sleep(backoffMs(LOOK, looks), undefined, { signal }).catch(() => undefined);
+    await sleep(backoffMs(POLL_BACKOFF, polls), undefined, { signal }).catch(() => undefined);
   }
   return newest;
 }

@@ -3,11 +3,11 @@ import { canonicalJson } from '../../api/core/json.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import type { VolumeReplicationGroup } from '../../api/placement/types.js';
 import type { ClusterAnswer, VrgWant } from '../../workflows/placement/contract-activities.js';
-import type { Scene } from './scene.js';
+import type { DrpcContext } from './scene.js';
 import { buildVrg } from './vrg-manifest.js';
 
 /** Returns the storage classes that a cluster's volumes use, falling back to its last known VRG. */
-export function usedClassesIn(answer: ClusterAnswer | undefined): string[] {
+export function usedStorageClassesOf(answer: ClusterAnswer | undefined): string[] {
   if (answer === undefined) return [];
   switch (answer.kind) {
     case 'Found':
@@ -22,7 +22,7 @@ export function usedClassesIn(answer: ClusterAnswer | undefined): string[] {
 }
 
 /** Extracts the desired state from a manifest, that is, the `VrgWant` that would leave it unchanged. */
-export const wantOf = ({ metadata, spec }: VolumeReplicationGroup): VrgWant => {
+export const vrgWantOf = ({ metadata, spec }: VolumeReplicationGroup): VrgWant => {
   const test = metadata.annotations?.[RAMEN_ANNOTATIONS.testFailover];
   return {
     replicationState: spec.replicationState === 'primary' ? 'primary' : 'secondary',
@@ -35,8 +35,8 @@ export const wantOf = ({ metadata, spec }: VolumeReplicationGroup): VrgWant => {
 };
 
 /** Returns the manifest as it would be written now, or undefined if it cannot be built. */
-export function rebuilt(options: {
-  scene: Scene;
+export function rebuildVrgManifest(options: {
+  scene: DrpcContext;
   cluster: string;
   before: VolumeReplicationGroup;
   peer: VolumeReplicationGroup | undefined;
@@ -55,14 +55,14 @@ export function rebuilt(options: {
       usedClasses,
       ...(peer !== undefined && { peer }),
     },
-    wantOf(before),
+    vrgWantOf(before),
     before.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token] ?? '',
   );
   return built.kind === 'built' ? built.vrg : undefined;
 }
 
 /** Whether two manifests have the same content, including labels and annotations that others added. */
-export const isSameManifest = (a: VolumeReplicationGroup, b: VolumeReplicationGroup): boolean =>
+export const isSameVrgManifest = (a: VolumeReplicationGroup, b: VolumeReplicationGroup): boolean =>
   canonicalJson(contentOf(a)) === canonicalJson(contentOf(b));
 
 const contentOf = ({ metadata, spec }: VolumeReplicationGroup): unknown => ({

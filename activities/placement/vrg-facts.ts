@@ -1,9 +1,9 @@
 /** Extracts the fields of a VolumeReplicationGroup that steps read. Pure. */
-import { listOf } from '../../api/placement/managed-objects.js';
+import { objectsInList } from '../../api/placement/managed-objects.js';
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '../../api/core/json.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS, RAMEN_LABELS } from '../../api/placement/names.js';
-import { protectedOf } from '../../api/placement/protected.js';
+import { evaluateVrgProtection } from '../../api/placement/protected.js';
 import type { PeerClass, ProtectedPvc, VolumeReplicationGroup, VrgSpec } from '../../api/placement/types.js';
 import type { ReplicationId, VrgFacts } from '../../workflows/placement/contract-activities.js';
 
@@ -15,13 +15,13 @@ const READ_CONDITIONS = ['DataReady', 'DataProtected', 'ClusterDataReady', 'Clus
 export function vrgFacts(vrg: VolumeReplicationGroup, isAsync: boolean): VrgFacts {
   const { metadata, spec, status = {} } = vrg;
   const annotations = metadata.annotations ?? {};
-  const conditions = listOf(status.conditions).filter(({ type }) => READ_CONDITIONS.includes(type));
+  const conditions = objectsInList(status.conditions).filter(({ type }) => READ_CONDITIONS.includes(type));
   const token = annotations[PLACEMENT_ANNOTATIONS.token];
   const drpcUid = annotations[RAMEN_ANNOTATIONS.drpcUid];
   const destinationCluster = annotations[RAMEN_ANNOTATIONS.destinationCluster];
   const test = annotations[RAMEN_ANNOTATIONS.testFailover];
   const peerClassesDigest = digestOf(peerClassesOf(spec));
-  const unsupported = unsupportedIn(vrg);
+  const unsupported = findUnsupportedFeature(vrg);
   return {
     uid: metadata.uid ?? '',
     deleting: metadata.deletionTimestamp !== undefined,
@@ -45,7 +45,7 @@ export function vrgFacts(vrg: VolumeReplicationGroup, isAsync: boolean): VrgFact
         { status: is, reason, observedGeneration, message: message.slice(0, MAX_MESSAGE) },
       ]),
     ),
-    protected: protectedOf(vrg, { isAsync }),
+    protected: evaluateVrgProtection(vrg, { isAsync }),
     failoverIds: failoverIdsOf(vrg),
     storageClasses: [
       ...new Set(pvcsOf(vrg).flatMap(({ storageClassName }) => storageClassName ?? [])),
@@ -57,7 +57,7 @@ export function vrgFacts(vrg: VolumeReplicationGroup, isAsync: boolean): VrgFact
   };
 }
 
-const pvcsOf = ({ status }: VolumeReplicationGroup): ProtectedPvc[] => listOf(status?.protectedPVCs);
+const pvcsOf = ({ status }: VolumeReplicationGroup): ProtectedPvc[] => objectsInList(status?.protectedPVCs);
 
 /** Returns the replications whose storage must be put into Failover mode before a failover (F3). */
 export function failoverIdsOf(vrg: VolumeReplicationGroup): ReplicationId[] {
@@ -71,21 +71,22 @@ export function failoverIdsOf(vrg: VolumeReplicationGroup): ReplicationId[] {
 }
 
 /** Matches the condition of a volume that is in use or not yet deleted, which keeps the VRG from becoming Secondary. */
-const HOLDS = /not deleted|in use|is being used|PVCsInUse|unable to transition to Secondary/i;
+const BLOCKS_SECONDARY = /not deleted|in use|is being used|PVCsInUse|unable to transition to Secondary/i;
 
 function holdingPvcsOf(vrg: VolumeReplicationGroup): string[] {
   if (vrg.spec.replicationState !== 'secondary') return [];
   return pvcsOf(vrg)
     .filter(({ conditions }) =>
-      listOf(conditions).some(
-        ({ status, message = '', reason }) => status !== 'True' && HOLDS.test(`${reason} ${message}`),
+      objectsInList(conditions).some(
+        ({ status, message = '', reason }) =>
+          status !== 'True' && BLOCKS_SECONDARY.test(`${reason} ${message}`),
       ),
     )
     .flatMap(({ name }) => (name === undefined ? [] : [name]))
     .slice(0, MAX_PVCS);
 }
 
-function unsupportedIn(vrg: VolumeReplicationGroup): string | undefined {
+function findUnsupportedFeature(vrg: VolumeReplicationGroup): string | undefined {
   if (vrg.metadata.labels?.[RAMEN_LABELS.globalVgr] !== undefined)
     return `label ${RAMEN_LABELS.globalVgr}: the VRG belongs to a group that spans applications`;
   const pvc = pvcsOf(vrg).find(({ protectedByVolSync }) => protectedByVolSync === true);
@@ -94,7 +95,7 @@ function unsupportedIn(vrg: VolumeReplicationGroup): string | undefined {
 
 /** Returns a VRG's peerClasses from `async` or `sync`, whichever is set. */
 export const peerClassesOf = ({ async: regional, sync }: VrgSpec): PeerClass[] =>
-  listOf(regional?.peerClasses ?? sync?.peerClasses);
+  objectsInList(regional?.peerClasses ?? sync?.peerClasses);
 
 const digestOf = (classes: PeerClass[]): string | undefined =>
   classes.length === 0 ? undefined : createHash('sha256').update(canonicalJson(classes)).digest('hex');

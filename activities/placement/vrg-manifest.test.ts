@@ -7,7 +7,7 @@ import type {
   VolumeReplicationGroup,
 } from '../../api/placement/types.js';
 import type { VrgWant } from '../../workflows/placement/contract-activities.js';
-import { buildVrg, type ManifestSources } from './vrg-manifest.js';
+import { buildVrg, type VrgManifestSources } from './vrg-manifest.js';
 
 const OWN = 'drplacementcontrol.ramendr.openshift.io';
 const drpc: DRPlacementControl = {
@@ -39,7 +39,7 @@ const drCluster = (name: string, s3ProfileName: string, deletionTimestamp?: stri
   metadata: { name, ...(deletionTimestamp !== undefined && { deletionTimestamp }) },
   spec: { s3ProfileName },
 });
-const sources = (more: Partial<ManifestSources> = {}): ManifestSources => ({
+const sources = (more: Partial<VrgManifestSources> = {}): VrgManifestSources => ({
   drpc,
   vrgNamespace: 'shop-ns',
   cluster: 'west',
@@ -55,7 +55,7 @@ const want = (more: Partial<VrgWant> = {}): VrgWant => ({
   dryRun: false,
   ...more,
 });
-function built(from: ManifestSources, wanted = want()): VolumeReplicationGroup {
+function built(from: VrgManifestSources, wanted = want()): VolumeReplicationGroup {
   const result = buildVrg(from, wanted, '1.2.3');
   if (result.kind !== 'built') throw new Error(result.message);
   return result.vrg;

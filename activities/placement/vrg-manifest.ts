@@ -4,7 +4,7 @@
  */
 import { isMetro } from '../../api/placement/policy.js';
 import {
-  COPIED_ANNOTATIONS,
+  VRG_COPIED_ANNOTATIONS,
   PLACEMENT_ANNOTATIONS,
   RAMEN_ANNOTATIONS,
   RAMEN_API,
@@ -21,7 +21,7 @@ import type {
 import type { VrgWant } from '../../workflows/placement/contract-activities.js';
 import { peerClassesOf } from './vrg-facts.js';
 
-export interface ManifestSources {
+export interface VrgManifestSources {
   drpc: DRPlacementControl;
   vrgNamespace: string;
   cluster: string;
@@ -36,20 +36,20 @@ export interface ManifestSources {
   usedClasses: readonly string[];
 }
 
-export type BuiltManifest =
+export type VrgBuildResult =
   | { kind: 'built'; vrg: VolumeReplicationGroup }
   | { kind: 'invalid'; message: string };
 
-export function buildVrg(sources: ManifestSources, want: VrgWant, token: string): BuiltManifest {
+export function buildVrg(sources: VrgManifestSources, want: VrgWant, token: string): VrgBuildResult {
   const { drpc, before, cluster, vrgNamespace } = sources;
-  const spec = specOf(sources, want);
+  const spec = buildSpec(sources, want);
   if (spec === undefined)
     return {
       kind: 'invalid',
       message: `DRPolicy ${drpc.spec.drPolicyRef.name ?? ''} no longer exists, and there is no manifest for ${cluster} yet to take its values from; recreate the DRPolicy`,
     };
   const test = want.test ?? before?.metadata.annotations?.[RAMEN_ANNOTATIONS.testFailover];
-  const copied = COPIED_ANNOTATIONS.flatMap((name) => {
+  const copied = VRG_COPIED_ANNOTATIONS.flatMap((name) => {
     const value = drpc.metadata.annotations?.[name];
     return value === undefined ? [] : [[name, value] as const];
   });
@@ -75,10 +75,10 @@ export function buildVrg(sources: ManifestSources, want: VrgWant, token: string)
   };
 }
 
-function specOf(sources: ManifestSources, want: VrgWant): VrgSpec | undefined {
+function buildSpec(sources: VrgManifestSources, want: VrgWant): VrgSpec | undefined {
   const { drpc, policy, before, peer, drClusters } = sources;
-  const kept = before?.spec ?? peer?.spec;
-  if (policy === undefined && kept === undefined) return undefined;
+  const existing = before?.spec ?? peer?.spec;
+  if (policy === undefined && existing === undefined) return undefined;
   const profiles = drClusters
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .map(({ spec }) => spec.s3ProfileName);
@@ -87,8 +87,8 @@ function specOf(sources: ManifestSources, want: VrgWant): VrgSpec | undefined {
   return {
     pvcSelector,
     replicationState: want.replicationState,
-    s3Profiles: profiles.length > 0 ? [...new Set(profiles)].sort() : (kept?.s3Profiles ?? []),
-    ...replicationOf(sources, want),
+    s3Profiles: profiles.length > 0 ? [...new Set(profiles)].sort() : (existing?.s3Profiles ?? []),
+    ...buildReplicationSpec(sources, want),
     volSync: { disabled: true },
     ...(want.prepareForFinalSync && { prepareForFinalSync: true }),
     ...(want.runFinalSync && { runFinalSync: true }),
@@ -100,14 +100,17 @@ function specOf(sources: ManifestSources, want: VrgWant): VrgSpec | undefined {
 }
 
 /** Builds `async` or `sync`, with the peerClasses that the application's volumes need. */
-function replicationOf(sources: ManifestSources, want: VrgWant): Pick<VrgSpec, 'async' | 'sync'> {
+function buildReplicationSpec(sources: VrgManifestSources, want: VrgWant): Pick<VrgSpec, 'async' | 'sync'> {
   const { policy, before, peer } = sources;
-  const kept = before?.spec ?? peer?.spec;
+  const existing = before?.spec ?? peer?.spec;
   if (policy === undefined)
-    return { ...(kept?.async && { async: kept.async }), ...(kept?.sync && { sync: kept.sync }) };
+    return {
+      ...(existing?.async && { async: existing.async }),
+      ...(existing?.sync && { sync: existing.sync }),
+    };
   const isSync = isMetro(policy);
   const offered = (isSync ? policy.status?.sync?.peerClasses : policy.status?.async?.peerClasses) ?? [];
-  const peerClasses = classesFor(sources, want, offered);
+  const peerClasses = selectPeerClasses(sources, want, offered);
   const listed = peerClasses.length > 0 ? { peerClasses } : {};
   if (isSync) return { sync: listed };
   const { spec } = policy;
@@ -129,24 +132,27 @@ function replicationOf(sources: ManifestSources, want: VrgWant): Pick<VrgSpec, '
 /**
  * Losing a class can leave a volume unprotected, so classes are never removed. Only classes that volumes use are added.
  */
-function classesFor(
-  { before, peer, usedClasses }: ManifestSources,
+function selectPeerClasses(
+  { before, peer, usedClasses }: VrgManifestSources,
   want: VrgWant,
   offered: PeerClass[],
 ): PeerClass[] {
   // The primary's list is authoritative. A VRG that becomes primary keeps what both had.
-  const ruling = [before, peer].find((vrg) => vrg?.spec.replicationState === 'primary') ?? before ?? peer;
-  if (ruling === undefined) return offered;
-  const kept = peerClassesOf(ruling.spec);
-  const refreshed = kept.map((own) => offered.find((each) => isSame(each, own)) ?? own);
-  if (want.replicationState === 'secondary' && ruling !== before) return refreshed;
+  const authoritative =
+    [before, peer].find((vrg) => vrg?.spec.replicationState === 'primary') ?? before ?? peer;
+  if (authoritative === undefined) return offered;
+  const existing = peerClassesOf(authoritative.spec);
+  const refreshed = existing.map((own) => offered.find((each) => isSamePeerClass(each, own)) ?? own);
+  if (want.replicationState === 'secondary' && authoritative !== before) return refreshed;
   const added = offered.filter(
-    (each) => usedClasses.includes(each.storageClassName ?? '') && !kept.some((own) => isSame(each, own)),
+    (each) =>
+      usedClasses.includes(each.storageClassName ?? '') &&
+      !existing.some((own) => isSamePeerClass(each, own)),
   );
   return [...refreshed, ...added];
 }
 
-const isSame = (a: PeerClass, b: PeerClass): boolean =>
+const isSamePeerClass = (a: PeerClass, b: PeerClass): boolean =>
   a.storageClassName === b.storageClassName &&
   (a.replicationID ?? '') === (b.replicationID ?? '') &&
   JSON.stringify(a.clusterIDs ?? []) === JSON.stringify(b.clusterIDs ?? []);

@@ -1,10 +1,10 @@
 import type { CoreActivityDeps } from '../core/deps.js';
-import type { Notes } from './attempt/notes.js';
+import type { NoteSender } from './attempt/notes.js';
 
 /** Dependencies of the activities of DR plans. */
 export interface ActivityDeps extends CoreActivityDeps {
   /** Reports what an action is waiting for while it runs. */
-  notes: Notes;
+  notes: NoteSender;
   /** Until this time, runs that a release without seals started may continue. */
   acceptUnsealedUntil?: Date | undefined;
 }

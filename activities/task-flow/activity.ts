@@ -6,22 +6,22 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { formatDuration } from '../../api/core/duration.js';
 import { canonicalJson } from '../../api/core/json.js';
 import type { Definition } from '../../api/task-flow/definition.js';
-import type { Guard } from '../../api/task-flow/guard.js';
+import type { ActivityGuard } from '../../api/task-flow/guard.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
 import { definitionOf } from '../../api/task-flow/operator.js';
 import type { Operator } from '../../api/task-flow/operator.js';
-import { checkedSpec } from '../../api/task-flow/read-spec.js';
-import { LOOK_MS } from '../../workflows/task-flow/contract.js';
+import { parseFlowSpec } from '../../api/task-flow/read-spec.js';
+import { READ_TIMEOUT_MS } from '../../workflows/task-flow/contract.js';
 import type { FlowCall, FlowReply, WorkerRequest } from '../../workflows/task-flow/contract.js';
 import { steadyHeartbeats } from '../core/heartbeats.js';
-import { startPulse } from '../core/pulse.js';
-import { createAttempt, createLook, liveReader } from './contexts.js';
-import type { Surroundings } from './contexts.js';
-import { replyTo } from './errors.js';
+import { startAttemptMonitor } from '../core/pulse.js';
+import { createAttemptContext, createReadContext, createLiveReader } from './contexts.js';
+import type { ContextDependencies } from './contexts.js';
+import { errorToFlowReply } from './errors.js';
 import { createLanes } from './lanes.js';
-import type { Timing } from './outline.js';
-import { perform } from './perform.js';
-import { standingOf } from './standing.js';
+import type { FlowTiming } from './outline.js';
+import { executeWorkerRequest } from './perform.js';
+import { evaluateStanding } from './standing.js';
 
 /**
  * How long an attempt may keep running after its signal aborts. Its side effects are fenced from the moment of the
@@ -31,10 +31,10 @@ const GRACE_MS = 10_000;
 /** Cancellation does not need to arrive quickly, because the fence stops the next side effect immediately. */
 const HEARTBEAT_MS = 1500;
 
-export interface FlowActivityOptions extends Surroundings {
+export interface FlowActivityOptions extends ContextDependencies {
   operator: Operator;
-  guard: Guard;
-  timing: Timing;
+  guard: ActivityGuard;
+  timing: FlowTiming;
 }
 
 type WorkerCall = FlowCall<WorkerRequest>;
@@ -48,7 +48,7 @@ export function createFlowActivity(options: FlowActivityOptions): (call: WorkerC
   const heartbeats = steadyHeartbeats(HEARTBEAT_MS);
   const lanes = createLanes();
 
-  async function admitted(call: WorkerCall, signal: AbortSignal): Promise<FlowReply> {
+  async function handleCall(call: WorkerCall, signal: AbortSignal): Promise<FlowReply> {
     const definition = definitionOf(operator, call.object.kind);
     if (definition === undefined)
       return {
@@ -61,14 +61,14 @@ export function createFlowActivity(options: FlowActivityOptions): (call: WorkerC
     const { object } = found;
     const lane = `${call.object.namespace}/${definition.lane?.(object) ?? call.object.uid}`;
     const reply = await lanes.run(lane, () =>
-      unlessStuck(signal, carryOut(options, call, { definition, object, signal })).catch((error: unknown) =>
-        replyFor(call, signal, error),
+      withAbortGracePeriod(signal, executeCall(options, call, { definition, object, signal })).catch(
+        (error: unknown) => replyForError(call, signal, error),
       ),
     );
     return { ...(reply ?? { kind: 'busy' }), generation: object.metadata.generation ?? 1 };
   }
 
-  function replyFor({ object, request }: WorkerCall, signal: AbortSignal, error: unknown): FlowReply {
+  function replyForError({ object, request }: WorkerCall, signal: AbortSignal, error: unknown): FlowReply {
     if (signal.reason === 'timeout')
       return {
         kind: 'transient',
@@ -76,7 +76,7 @@ export function createFlowActivity(options: FlowActivityOptions): (call: WorkerC
         message: `timed out after ${formatDuration(timeoutOf(request))}`,
       };
     if (signal.aborted) return { kind: 'lost' };
-    const reply = replyTo(error);
+    const reply = errorToFlowReply(error);
     if (reply.kind === 'failed')
       log.warn(
         { kind: object.kind, object: `${object.namespace}/${object.name}`, err: error },
@@ -86,63 +86,69 @@ export function createFlowActivity(options: FlowActivityOptions): (call: WorkerC
   }
 
   return async (call) => {
-    const pulse = startPulse({ timeoutMs: timeoutOf(call.request), details: () => undefined, heartbeats });
+    const heartbeat = startAttemptMonitor({
+      timeoutMs: timeoutOf(call.request),
+      details: () => undefined,
+      heartbeats,
+    });
     try {
-      return await admitted(call, pulse.signal);
+      return await handleCall(call, heartbeat.signal);
     } catch (error) {
       // The error occurred before the task ran, so it does not count as a task failure.
-      const reply = replyFor(call, pulse.signal, error);
+      const reply = replyForError(call, heartbeat.signal, error);
       return reply.kind === 'failed' ? { ...reply, kind: 'stalled' } : reply;
     } finally {
-      pulse.stop();
+      heartbeat.stop();
     }
   };
 }
 
-const timeoutOf = (request: WorkerRequest): number => ('timeoutMs' in request ? request.timeoutMs : LOOK_MS);
+const timeoutOf = (request: WorkerRequest): number =>
+  'timeoutMs' in request ? request.timeoutMs : READ_TIMEOUT_MS;
 
-async function carryOut(
+async function executeCall(
   options: FlowActivityOptions,
   call: WorkerCall,
   { definition, object, signal }: { definition: Definition; object: FlowObject; signal: AbortSignal },
 ): Promise<FlowReply> {
   const { guard, kube, timing } = options;
   const { spec, problems } =
-    call.spec === undefined ? checkedSpec(definition, object) : { spec: call.spec, problems: [] };
-  const reader = liveReader(kube, call.object.namespace, signal);
-  const look = createLook(options, reader, {
+    call.spec === undefined ? parseFlowSpec(definition, object) : { spec: call.spec, problems: [] };
+  const reader = createLiveReader(kube, call.object.namespace, signal);
+  const context = createReadContext(options, reader, {
     object,
     spec,
     signal,
     status: call.status,
     takenUp: call.takenUp === true,
   });
-  const rival = await guard.rival();
+  const conflict = await guard.checkReplacedController();
   const standing =
-    rival === undefined
-      ? await standingOf(definition, look, problems)
-      : { blocked: { reason: 'OriginalControllerRunning', message: rival } };
+    conflict === undefined
+      ? await evaluateStanding(definition, context, problems)
+      : { blocked: { reason: 'OriginalControllerRunning', message: conflict } };
   if (canonicalJson(standing) !== canonicalJson(call.standing)) return { kind: 'changed', standing };
-  if (rival !== undefined) return { kind: 'stalled', reason: 'OriginalControllerRunning', message: rival };
+  if (conflict !== undefined)
+    return { kind: 'stalled', reason: 'OriginalControllerRunning', message: conflict };
   if (call.request.op === 'observe' && standing.blocked !== undefined && standing.blocked.reason !== 'Taken')
     return { kind: 'done' };
   const beforeEffect = async (): Promise<void> => {
     signal.throwIfAborted();
     await guard.fence();
   };
-  const reply = await perform(call, {
+  const reply = await executeWorkerRequest(call, {
     definition,
-    look,
+    context,
     timing,
     withEffects: (step, place) =>
-      createAttempt(options, step, { kind: definition.kind, place, beforeEffect }),
+      createAttemptContext(options, step, { kind: definition.kind, place, beforeEffect }),
   });
   // A run records its spec only if the spec is valid.
   return reply.kind === 'opened' && problems.length > 0 ? { ...reply, spec: undefined } : reply;
 }
 
 /** Rejects if `work` is still running {@link GRACE_MS} after the signal aborts. */
-async function unlessStuck<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
+async function withAbortGracePeriod<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
   const aborted = new Promise((resolve) => {
     if (signal.aborted) resolve(undefined);
     else signal.addEventListener('abort', resolve, { once: true });

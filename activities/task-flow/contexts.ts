@@ -8,10 +8,10 @@ import type { KubeClient } from '../../kube/client.js';
 import { isConflict } from '../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../kube/object.js';
 import { listPages } from '../../kube/pages.js';
-import type { Place } from '../../workflows/task-flow/contract.js';
+import type { FlowPosition } from '../../workflows/task-flow/contract.js';
 
 /** Dependencies shared by all contexts in a process. */
-export interface Surroundings {
+export interface ContextDependencies {
   kube: KubeClient;
   log: Logger;
   ownerLabel: string;
@@ -19,10 +19,10 @@ export interface Surroundings {
 }
 
 /** Read access to one namespace. */
-export type Reader = Pick<Look, 'get' | 'list' | 'shared'>;
+export type NamespaceReader = Pick<Look, 'get' | 'list' | 'shared'>;
 
 /** Lists all objects of a kind, following pagination. */
-export async function listAll<T extends Resource>(
+export async function listAllPages<T extends Resource>(
   kube: KubeClient,
   type: ResourceType<T>,
   options: Parameters<typeof listPages>[2],
@@ -33,27 +33,31 @@ export async function listAll<T extends Resource>(
 }
 
 /** Creates a reader that queries the API server directly. */
-export const liveReader = (kube: KubeClient, namespace: string, signal: AbortSignal): Reader => ({
+export const createLiveReader = (
+  kube: KubeClient,
+  namespace: string,
+  signal: AbortSignal,
+): NamespaceReader => ({
   // No object can have such a name, and the request would address a list or a subresource instead.
   get: ({ apiVersion, kind }, name) =>
     /^\.{0,2}$|\//.test(name)
       ? Promise.resolve(undefined)
       : kube.get({ apiVersion, kind, namespace, name }, { signal }),
   list: (type, labels = {}) =>
-    listAll(kube, type, {
+    listAllPages(kube, type, {
       namespace,
       signal,
       labelSelector: Object.entries(labels)
         .map((pair) => pair.join('='))
         .join(','),
     }),
-  shared: (_key, ask) => ask(),
+  shared: (_key, load) => load(),
 });
 
 /** Creates the read-only context. */
-export function createLook(
-  { log, ownerLabel, use }: Surroundings,
-  reader: Reader,
+export function createReadContext(
+  { log, ownerLabel, use }: ContextDependencies,
+  reader: NamespaceReader,
   own: Pick<Look, 'object' | 'spec' | 'status' | 'takenUp' | 'signal'>,
 ): Look {
   const { name, namespace = '', uid = '' } = own.object.metadata;
@@ -84,10 +88,10 @@ function isChild(
 }
 
 /** Creates the context for functions that have side effects. */
-export function createAttempt(
-  { kube, ownerLabel }: Pick<Surroundings, 'kube' | 'ownerLabel'>,
+export function createAttemptContext(
+  { kube, ownerLabel }: Pick<ContextDependencies, 'kube' | 'ownerLabel'>,
   step: Step,
-  { kind, place, beforeEffect }: { kind: Kind; place: Place; beforeEffect: () => Promise<void> },
+  { kind, place, beforeEffect }: { kind: Kind; place: FlowPosition; beforeEffect: () => Promise<void> },
 ): Attempt {
   const { object, signal } = step;
   const { name, namespace, uid = '' } = object.metadata;
@@ -106,13 +110,14 @@ export function createAttempt(
     beforeEffect,
     async ensure(type, manifest, { outlives = false } = {}) {
       const found = await step.get(type, manifest.metadata.name);
-      const called = `${type.kind} "${manifest.metadata.name}"`;
+      const displayName = `${type.kind} "${manifest.metadata.name}"`;
       if (found !== undefined) {
-        if (isGoing(found)) throw new TaskError('pending', 'Waiting', `${called} is still being deleted`);
+        if (isGoing(found))
+          throw new TaskError('pending', 'Waiting', `${displayName} is still being deleted`);
         if (isChild(found, object, ownerLabel)) return found;
         throw failed(
           'NotOurs',
-          `${called} exists and does not belong to this ${kind.kind}; remove it or use another name`,
+          `${displayName} exists and does not belong to this ${kind.kind}; remove it or use another name`,
         );
       }
       const metadata = {

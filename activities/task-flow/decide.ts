@@ -1,28 +1,28 @@
 /** Decides what follows from an object's status (F2.1). */
 import { isGoing } from '../../api/task-flow/context.js';
 import type { Look } from '../../api/task-flow/context.js';
-import { isEnd } from '../../api/task-flow/definition.js';
+import { isFinalRunStatus } from '../../api/task-flow/definition.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import { MAX_REQUEST_AGE_MS, requestedAt } from '../../api/task-flow/marks.js';
 import { failed } from '../../api/task-flow/outcomes.js';
 import { ARCHIVED } from '../../workflows/task-flow/contract.js';
-import type { Decision, FlowReply } from '../../workflows/task-flow/contract.js';
-import { bounded, clip } from './errors.js';
-import { outlineOf } from './outline.js';
-import type { Timing } from './outline.js';
-import { unknownTo } from './take-up.js';
+import type { FlowDecision, FlowReply } from '../../workflows/task-flow/contract.js';
+import { requireBoundedSize, truncateFlowMessage } from './errors.js';
+import { buildFlowOutline } from './outline.js';
+import type { FlowTiming } from './outline.js';
+import { unknownValueOutcome } from './take-up.js';
 
-type Shown = FlowReply['shown'];
+type ObservedFields = FlowReply['shown'];
 
 /**
  * Returns the status fields that the operator's author defines. Nothing depends on them outside an idle status, so a
  * failed `observe` leaves them unchanged.
  */
-export async function observeForStatus(definition: Definition, look: Look): Promise<Shown> {
+export async function observeForStatus(definition: Definition, context: Look): Promise<ObservedFields> {
   try {
-    return bounded('the status from observe', (await definition.observe(look)).status);
+    return requireBoundedSize('the status from observe', (await definition.observe(context)).status);
   } catch (error) {
-    look.log.debug(`observe failed: ${String(error)}`);
+    context.log.debug(`observe failed: ${String(error)}`);
     return undefined;
   }
 }
@@ -31,18 +31,26 @@ export async function observeForStatus(definition: Definition, look: Look): Prom
  * Calls `observe`, then `select` if the status is idle. If the resulting status has a flow, the reply includes that
  * flow.
  */
-export async function decide(definition: Definition, look: Look, timing: Timing): Promise<FlowReply> {
+export async function decideNextStep(
+  definition: Definition,
+  context: Look,
+  timing: FlowTiming,
+): Promise<FlowReply> {
   const { idle, kind, run } = definition;
-  const { status, spec, object } = look;
+  const { status, spec, object } = context;
   if (status !== ARCHIVED && !kind.statuses.includes(status))
-    return unknownTo(status, 'status.status', status, kind.statuses);
-  const decided = (decision: Decision, shown?: Shown): FlowReply => ({ kind: 'decided', decision, shown });
+    return unknownValueOutcome(status, 'status.status', status, kind.statuses);
+  const decided = (decision: FlowDecision, shown?: ObservedFields): FlowReply => ({
+    kind: 'decided',
+    decision,
+    shown,
+  });
   if (!idle.includes(status)) {
     const [flow, shown] = await Promise.all([
-      flowOf(definition, look, status, timing),
-      observeForStatus(definition, look),
+      selectFlow(definition, context, status, timing),
+      observeForStatus(definition, context),
     ]);
-    const isOver = isEnd(definition, status) || isGoing(object);
+    const isOver = isFinalRunStatus(definition, status) || isGoing(object);
     return decided(
       flow ?? (isOver ? { next: 'end', succeeded: status === run?.succeeded } : { next: 'terminal' }),
       shown,
@@ -54,43 +62,46 @@ export async function decide(definition: Definition, look: Look, timing: Timing)
     const message = `the request was made at ${requestedAt(kind, object)} and did not start within ${MAX_REQUEST_AGE_MS / 1000} s; create a new one`;
     return decided({ next: 'status', status: run.failed, why: { reason: 'RequestTooOld', message } });
   }
-  const observed = await definition.observe(look);
-  const shown = bounded('the status from observe', observed.status);
+  const observed = await definition.observe(context);
+  const shown = requireBoundedSize('the status from observe', observed.status);
   const choice = definition.select({ status, spec, facts: observed.facts });
   const stay = { next: 'idle', generation: object.metadata.generation ?? 1 } as const;
   if (choice === status) return decided(stay, shown);
   if (typeof choice !== 'object' || choice === null) {
-    const next = knownStatus(definition, 'select', choice);
-    return decided((await flowOf(definition, look, next, timing)) ?? { next: 'status', status: next }, shown);
+    const next = requireKnownStatus(definition, 'select', choice);
+    return decided(
+      (await selectFlow(definition, context, next, timing)) ?? { next: 'status', status: next },
+      shown,
+    );
   }
-  const why = { reason: choice.reason, message: clip(String(choice.message)) };
+  const why = { reason: choice.reason, message: truncateFlowMessage(String(choice.message)) };
   return decided(
     choice.kind === 'pending'
       ? { ...stay, unready: why }
-      : { next: 'status', status: knownStatus(definition, 'select', choice.status), why },
+      : { next: 'status', status: requireKnownStatus(definition, 'select', choice.status), why },
     shown,
   );
 }
 
 /** @throws an `InvalidResult` failure if the kind does not define `status` */
-export function knownStatus({ kind }: Definition, who: string, status: string): string {
+export function requireKnownStatus({ kind }: Definition, source: string, status: string): string {
   if (kind.statuses.includes(status)) return status;
   throw failed(
     'InvalidResult',
-    `${who} returned ${JSON.stringify(status)}; valid statuses are: ${kind.statuses.join(', ')}`,
+    `${source} returned ${JSON.stringify(status)}; valid statuses are: ${kind.statuses.join(', ')}`,
   );
 }
 
-async function flowOf(
+async function selectFlow(
   definition: Definition,
-  look: Look,
+  context: Look,
   status: string,
-  timing: Timing,
-): Promise<Decision | undefined> {
+  timing: FlowTiming,
+): Promise<FlowDecision | undefined> {
   const flows = definition.flows.filter(({ on }) => on === status);
   for (const flow of flows) {
-    if (flow.when === undefined || (await flow.when(look)))
-      return { next: 'flow', flow: outlineOf(definition, flow, timing) };
+    if (flow.when === undefined || (await flow.when(context)))
+      return { next: 'flow', flow: buildFlowOutline(definition, flow, timing) };
   }
   if (flows.length > 0)
     throw failed('NoFlow', `no flow of status "${status}" applies: every "when" returned false`);

@@ -9,12 +9,12 @@ const MAX_VALUE_BYTES = 16 * 1024;
 const TRANSIENT_CODES: ReadonlySet<number> = new Set([401, 408, 409, 425, 429]);
 
 /** Truncates a message so that it fits in the workflow history and the status. */
-export const clip = (message: string): string =>
+export const truncateFlowMessage = (message: string): string =>
   message.length > MAX_MESSAGE ? `${message.slice(0, MAX_MESSAGE - 1)}…` : message;
 
 /** Converts an exception into a reply to the workflow. */
-export function replyTo(error: unknown): FlowReply {
-  const message = clip(errorMessage(error));
+export function errorToFlowReply(error: unknown): FlowReply {
+  const message = truncateFlowMessage(errorMessage(error));
   if (error instanceof TaskError) return { kind: error.kind, reason: error.reason, message };
   if (!(error instanceof KubeError)) return { kind: 'failed', reason: 'Error', message };
   if (error.code === 0) return { kind: 'stalled', reason: 'ApiServerUnavailable', message };
@@ -27,7 +27,7 @@ export function replyTo(error: unknown): FlowReply {
  * Checks the size of a value that is recorded in the workflow history.
  * @throws a `TooLarge` failure
  */
-export function bounded<T>(what: string, value: T): T {
+export function requireBoundedSize<T>(what: string, value: T): T {
   const bytes = Buffer.byteLength(JSON.stringify(value) ?? '');
   if (bytes > MAX_VALUE_BYTES)
     throw failed('TooLarge', `${what} is ${bytes} bytes as JSON; at most ${MAX_VALUE_BYTES} are allowed`);

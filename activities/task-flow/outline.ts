@@ -4,7 +4,7 @@ import type { AnyTask, Duration, Flow, Task, Wait } from '../../api/task-flow/fl
 import type { FlowOutline, StepOutline } from '../../workflows/task-flow/contract.js';
 
 /** Timing settings that an administrator can configure, in milliseconds. */
-export interface Timing {
+export interface FlowTiming {
   /** Initial backoff after a counted failure. */
   backoffMs: number;
   /** How long a new epoch waits for the previous epoch's attempts to end. */
@@ -17,7 +17,7 @@ const DEFAULT_MAX_RETRY = 32;
 const ms = (duration: Duration): number => parseDuration(duration) ?? 0;
 
 /** Converts a flow to plain data, with all defaults applied. */
-export function outlineOf(definition: Definition, flow: Flow, { backoffMs }: Timing): FlowOutline {
+export function buildFlowOutline(definition: Definition, flow: Flow, { backoffMs }: FlowTiming): FlowOutline {
   const { name, on, onFailure = {} } = flow;
   const {
     strategy = 'retry over',

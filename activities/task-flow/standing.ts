@@ -4,41 +4,48 @@ import { isGoing } from '../../api/task-flow/context.js';
 import type { Look } from '../../api/task-flow/context.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import type { FlowObject, Kind } from '../../api/task-flow/kind.js';
-import { holderOf, markKey, markOf } from '../../api/task-flow/marks.js';
-import type { Notice, Standing } from '../../workflows/task-flow/contract.js';
-import { clip } from './errors.js';
+import { getLockHolder, flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/marks.js';
+import type { FlowNotice, ObjectStanding } from '../../workflows/task-flow/contract.js';
+import { truncateFlowMessage } from './errors.js';
 
 /** Determines whether work on an object is blocked and, if the object is being deleted, how the deletion proceeds. */
-export async function standingOf(
+export async function evaluateStanding(
   definition: Definition,
-  look: Look,
+  context: Look,
   problems: readonly Problem[],
-): Promise<Standing> {
+): Promise<ObjectStanding> {
   const { deletion, kind, run } = definition;
-  const blocked = blockOf(kind, look.object, problems);
-  if (!isGoing(look.object)) return { blocked };
+  const blocked = findBlockingReason(kind, context.object, problems);
+  if (!isGoing(context.object)) return { blocked };
   if (run !== undefined && problems.length === 0) return { blocked, deletion: { way: 'finish' } };
-  const isHeld =
-    deletion !== undefined && look.object.metadata.finalizers?.includes(deletion.finalizer) === true;
-  if (!isHeld || (await deletion.skip?.(look)) === true) return { blocked, deletion: { way: 'release' } };
+  const hasFinalizer =
+    deletion !== undefined && context.object.metadata.finalizers?.includes(deletion.finalizer) === true;
+  if (!hasFinalizer || (await deletion.skip?.(context)) === true)
+    return { blocked, deletion: { way: 'release' } };
   return { blocked, deletion: { way: 'flow', status: deletion.status } };
 }
 
 /** Returns the reason why no work may start (F6.1, F6.2, F8.2). An invalid spec does not block deletion. */
-export function blockOf(kind: Kind, object: FlowObject, problems: readonly Problem[]): Notice | undefined {
-  const holder = holderOf(kind, object);
+export function findBlockingReason(
+  kind: Kind,
+  object: FlowObject,
+  problems: readonly Problem[],
+): FlowNotice | undefined {
+  const holder = getLockHolder(kind, object);
   if (holder !== undefined)
     return { reason: 'Taken', message: `${holder.kind} "${holder.name}" has locked this object` };
-  if (markOf(kind, object, 'pause-reconciling') === 'true')
+  if (getFlowAnnotation(kind, object, 'pause-reconciling') === 'true')
     return {
       reason: 'Paused',
-      message: `remove the annotation ${markKey(kind, 'pause-reconciling')} to resume`,
+      message: `remove the annotation ${flowAnnotationKey(kind, 'pause-reconciling')} to resume`,
     };
   if (!isGoing(object))
-    return problems[0] && { reason: problems[0].reason, message: clip(describeProblems(problems)) };
-  if (markOf(kind, object, 'ignore-deletion') !== 'true') return undefined;
+    return (
+      problems[0] && { reason: problems[0].reason, message: truncateFlowMessage(describeProblems(problems)) }
+    );
+  if (getFlowAnnotation(kind, object, 'ignore-deletion') !== 'true') return undefined;
   return {
     reason: 'Protected',
-    message: `remove the annotation ${markKey(kind, 'ignore-deletion')} to allow deletion`,
+    message: `remove the annotation ${flowAnnotationKey(kind, 'ignore-deletion')} to allow deletion`,
   };
 }

@@ -7,57 +7,60 @@ import { isGoing } from '../../api/task-flow/context.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import type { FlowObject, Resource, ResourceType } from '../../api/task-flow/kind.js';
 import { definitionOf } from '../../api/task-flow/operator.js';
-import { checkedSpec } from '../../api/task-flow/read-spec.js';
-import { LOOK_MS } from '../../workflows/task-flow/contract.js';
+import { parseFlowSpec } from '../../api/task-flow/read-spec.js';
+import { READ_TIMEOUT_MS } from '../../workflows/task-flow/contract.js';
 import type { FlowReply } from '../../workflows/task-flow/contract.js';
 import { withBoundedSignal } from '../core/bounded-signal.js';
 import type { FlowActivityOptions } from './activity.js';
-import { createLook, listAll, liveReader } from './contexts.js';
-import type { Reader } from './contexts.js';
-import { decide } from './decide.js';
-import { replyTo } from './errors.js';
-import { blockOf } from './standing.js';
+import { createReadContext, listAllPages, createLiveReader } from './contexts.js';
+import type { NamespaceReader } from './contexts.js';
+import { decideNextStep } from './decide.js';
+import { errorToFlowReply } from './errors.js';
+import { findBlockingReason } from './standing.js';
 
-const AT_ONCE = 16;
+const CONCURRENCY = 16;
 
 export interface SweepOptions extends FlowActivityOptions {
-  wake: (object: FlowObject) => Promise<unknown>;
+  sendRefresh: (object: FlowObject) => Promise<unknown>;
 }
 
 /** Runs one sweep: lists each kind and its children, then calls `observe` and `select` for every idle object. */
-export async function sweep(options: SweepOptions, signal: AbortSignal): Promise<void> {
-  if ((await options.guard.rival()) !== undefined) return;
-  const round = createRound(options, signal);
+export async function sweepIdleObjects(options: SweepOptions, signal: AbortSignal): Promise<void> {
+  if ((await options.guard.checkReplacedController()) !== undefined) return;
+  const round = createSweepCache(options, signal);
   for (const definition of options.operator.definitions) {
     const objects = (await round.all(definition.kind)).values();
     const work = async (): Promise<void> => {
       for (const object of objects) {
         if (signal.aborted) return;
         const reader = round.reader(definition, object.metadata.namespace ?? '');
-        const isDue = await withBoundedSignal(signal, LOOK_MS, (bounded) =>
-          differs(options, definition, { object, reader, signal: bounded }),
+        const isDue = await withBoundedSignal(signal, READ_TIMEOUT_MS, (bounded) =>
+          needsRefresh(options, definition, { object, reader, signal: bounded }),
         );
-        if (isDue) await options.wake(object);
+        if (isDue) await options.sendRefresh(object);
       }
     };
-    await Promise.all(Array.from({ length: AT_ONCE }, work));
+    await Promise.all(Array.from({ length: CONCURRENCY }, work));
   }
 }
 
-async function differs(
+async function needsRefresh(
   options: SweepOptions,
   definition: Definition,
-  { object, reader, signal }: { object: FlowObject; reader: Reader; signal: AbortSignal },
+  { object, reader, signal }: { object: FlowObject; reader: NamespaceReader; signal: AbortSignal },
 ): Promise<boolean> {
   const { status = '', conditions } = object.status ?? {};
   if (!definition.idle.includes(status) || isGoing(object)) return false;
-  const { spec, problems } = checkedSpec(definition, object);
-  if (blockOf(definition.kind, object, problems) !== undefined) return false;
-  const look = createLook(options, reader, { object, spec, status, signal, takenUp: false });
+  const { spec, problems } = parseFlowSpec(definition, object);
+  if (findBlockingReason(definition.kind, object, problems) !== undefined) return false;
+  const context = createReadContext(options, reader, { object, spec, status, signal, takenUp: false });
   const timedOut = new Promise<FlowReply>((resolve) =>
     signal.addEventListener('abort', () => resolve({ kind: 'lost' })),
   );
-  const reply = await Promise.race([decide(definition, look, options.timing).catch(replyTo), timedOut]);
+  const reply = await Promise.race([
+    decideNextStep(definition, context, options.timing).catch(errorToFlowReply),
+    timedOut,
+  ]);
   const ready = conditions?.find(({ type }) => type === 'Ready');
   // A workflow that already reports the problem retries on its own.
   if (reply.kind !== 'decided') return ready === undefined || ready.status === 'True';
@@ -68,23 +71,23 @@ async function differs(
 }
 
 /** Creates the read cache for one sweep, so that each distinct read happens only once. */
-function createRound({ kube, operator, ownerLabel }: SweepOptions, signal: AbortSignal) {
-  const answers = new Map<string, Promise<unknown>>();
-  function once<T>(key: unknown[], ask: () => Promise<T>): Promise<T> {
+function createSweepCache({ kube, operator, ownerLabel }: SweepOptions, signal: AbortSignal) {
+  const results = new Map<string, Promise<unknown>>();
+  function once<T>(key: unknown[], load: () => Promise<T>): Promise<T> {
     const id = JSON.stringify(key);
-    const answer = (answers.get(id) as Promise<T> | undefined) ?? ask();
-    answers.set(id, answer);
+    const answer = (results.get(id) as Promise<T> | undefined) ?? load();
+    results.set(id, answer);
     return answer;
   }
   const isOwn = (type: ResourceType): boolean =>
     definitionOf(operator, type.kind)?.kind.apiVersion === type.apiVersion;
   const all = <T extends Resource>(type: ResourceType<T>): Promise<T[]> =>
     once(['all', type.apiVersion, type.kind], () =>
-      listAll(kube, type, { signal, labelSelector: isOwn(type) ? undefined : ownerLabel }),
+      listAllPages(kube, type, { signal, labelSelector: isOwn(type) ? undefined : ownerLabel }),
     );
 
-  function reader({ owns = [] }: Definition, namespace: string): Reader {
-    const live = liveReader(kube, namespace, signal);
+  function reader({ owns = [] }: Definition, namespace: string): NamespaceReader {
+    const live = createLiveReader(kube, namespace, signal);
     const listed = <T extends Resource>(type: ResourceType<T>): Promise<T[]> =>
       once(['in', namespace, type.apiVersion, type.kind], async () =>
         (await all(type)).filter(({ metadata }) => metadata.namespace === namespace),
@@ -107,7 +110,7 @@ function createRound({ kube, operator, ownerLabel }: SweepOptions, signal: Abort
           wanted.every(([key, value]) => metadata.labels?.[key] === value),
         );
       },
-      shared: (key, ask) => once(['shared', namespace, key], ask),
+      shared: (key, load) => once(['shared', namespace, key], load),
     };
   }
   return { all, reader };

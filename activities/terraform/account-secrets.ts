@@ -6,7 +6,7 @@ import { accountUser, isAccountName } from '../../api/core/service-account.js';
 import type { PinnedKey } from '../../api/terraform/run-pin.js';
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
-import { confirmed, type ConfirmIdentity } from '../core/identity.js';
+import { withIdentityCheck, type ConfirmIdentity } from '../core/identity.js';
 import { fromKubeError } from '../core/kube-errors.js';
 import { readSecretKey } from '../core/secrets.js';
 
@@ -27,7 +27,7 @@ export interface SecretOwner {
 }
 
 /** The value of a Secret key, or the reason why it cannot be read. */
-export type ReadSecret =
+export type AccountSecretResult =
   | { kind: 'value'; text: string }
   | { kind: 'refused'; reason: string; message: string };
 
@@ -41,7 +41,7 @@ export async function readAccountSecret(
   { kube, confirmIdentity, controllerIdentity }: SecretAccess,
   { namespace, name, serviceAccountName: account }: SecretOwner,
   { key, what, signal }: { key: PinnedKey; what: string; signal: AbortSignal },
-): Promise<ReadSecret> {
+): Promise<AccountSecretResult> {
   if (account === undefined && !controllerIdentity)
     return refused(
       'NoServiceAccount',
@@ -51,7 +51,9 @@ export async function readAccountSecret(
     return refused('NoServiceAccount', `${JSON.stringify(account)} is not a valid service account name`);
   const user = account === undefined ? undefined : accountUser(namespace, account);
   const reader =
-    user === undefined ? kube : confirmed(kube.as({ user }), user, { confirm: confirmIdentity, signal });
+    user === undefined
+      ? kube
+      : withIdentityCheck(kube.as({ user }), user, { confirm: confirmIdentity, signal });
   try {
     const read = await readSecretKey(key, what, { kube: reader, namespace, signal });
     return 'kind' in read ? refused(read.reason, read.message) : { kind: 'value', text: read.text };
@@ -63,4 +65,8 @@ export async function readAccountSecret(
   }
 }
 
-const refused = (reason: string, message: string): ReadSecret => ({ kind: 'refused', reason, message });
+const refused = (reason: string, message: string): AccountSecretResult => ({
+  kind: 'refused',
+  reason,
+  message,
+});

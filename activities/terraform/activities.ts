@@ -8,8 +8,8 @@ import { untraced } from '../../api/core/trace-context.js';
 import type { CoreActivityDeps } from '../core/deps.js';
 import { createIdentityCheck } from '../core/identity.js';
 import type { TerraformDeps } from './deps.js';
-import { fetchRun } from './fetch/fetch.js';
-import type { Host } from './host.js';
+import { fetchRunInputs } from './fetch/fetch.js';
+import type { EngineHost } from './host.js';
 import { createJobActivities } from './job-host.js';
 import { createServerActivities } from './server-activities.js';
 import { startOnHost } from './start.js';
@@ -32,42 +32,43 @@ export function createTerraformActivities(
 ): TerraformActivities {
   const cluster = { kube, controllerIdentity, confirmIdentity: createIdentityCheck() };
   return {
-    ...livingAll(createServerActivities(server)),
+    ...allWithHeartbeats(createServerActivities(server)),
     ...createJobActivities({ server, cluster, log }),
-    ...livingAll(
+    ...allWithHeartbeats(
       createTaskActivities({
         server: createTaskServer(server.requests),
         secrets: cluster,
         outgoing: { egress, traceRequest },
       }),
     ),
-    tfFetch: ({ run }) => withHeartbeats((signal) => fetchRun({ server, cluster, egress, env }, run, signal)),
+    tfFetch: ({ run }) =>
+      withHeartbeats((signal) => fetchRunInputs({ server, cluster, egress, env }, run, signal)),
   };
 }
 
 /** Makes every activity heartbeat, so that it is retried on another worker within seconds if its worker dies. */
-const livingAll = <A extends Record<keyof A, (task: never) => Promise<unknown>>>(activities: A): A =>
+const allWithHeartbeats = <A extends Record<keyof A, (task: never) => Promise<unknown>>>(activities: A): A =>
   Object.fromEntries(
-    Object.entries<(task: never) => Promise<unknown>>(activities).map(([name, carryOut]) => [
+    Object.entries<(task: never) => Promise<unknown>>(activities).map(([name, execute]) => [
       name,
-      (task: never) => withHeartbeats(() => carryOut(task)),
+      (task: never) => withHeartbeats(() => execute(task)),
     ]),
   ) as A;
 
 /** Creates the activities for a host's task queue, which start and watch engines. */
 export function createHostActivities(
   { server, log }: Pick<TerraformDeps, 'server' | 'log'>,
-  host: Host,
+  host: EngineHost,
 ): TfExecutingActivities & TfHostActivities {
   return {
     tfStartOperation: (task) => withHeartbeats((signal) => startOnHost({ server, host }, task, signal)),
     tfWatchOperation: (task) =>
       watchOperation(server, task, {
         nameOf: (hostId) => (hostId === host.id ? host.name : hostId),
-        look: async ({ operation, record }) => {
+        poll: async ({ operation, record }) => {
           // The operation is running on another host.
           if (record.state === 'started' && record.runner.hostId !== host.id) return;
-          await host.lookAfter(operation.id).catch((error: unknown) => {
+          await host.supervise(operation.id).catch((error: unknown) => {
             log.warn({ err: error, operation: operation.id }, 'cannot supervise the runner');
           });
         },

@@ -12,16 +12,16 @@ import { chooseEngine, type EngineName, type FoundEngine } from '../../api/terra
 import { parseOperationId } from '../../api/terraform/operation-terms.js';
 import type { PreparedOperation } from '../../api/terraform/operation.js';
 import type { RunnerOrder, RunnerTimes } from '../../api/terraform/runner-order.js';
-import { exists, makePrivate, writeOnce } from '../../components/terraform/shared/durable-files.js';
+import { exists, createPrivateFolder, writeOnce } from '../../components/terraform/shared/durable-files.js';
 import { findEngines } from '../../components/terraform/shared/engines.js';
 import { withLock } from '../../runtime/file-lock.js';
 import type { ServerAddress } from '../../components/terraform/shared/server-requests.js';
-import { folderPaths, readOrder } from '../../components/terraform/runner/folder.js';
-import { lookAtRunner, type RunnerLook } from '../../components/terraform/runner/look.js';
+import { folderPaths, readRunnerOrder } from '../../components/terraform/runner/folder.js';
+import { inspectRunner, type RunnerLiveness } from '../../components/terraform/runner/look.js';
 import { salvage } from '../../components/terraform/runner/salvage.js';
 import { createServerClient } from '../../components/terraform/runner/server-client.js';
-import { startRunner, writeOrder } from '../../components/terraform/runner/start.js';
-import { createWaitingLine, type Patience } from './waiting-line.js';
+import { startRunner, writeRunnerOrder } from '../../components/terraform/runner/start.js';
+import { createCapacityQueue, type CapacityWaitOptions } from './waiting-line.js';
 
 export interface HostSettings {
   /** Holds the operation directories and the host ID. */
@@ -40,7 +40,7 @@ export interface HostSettings {
   program?: string;
 }
 
-export interface Host {
+export interface EngineHost {
   /** Identifies the work directory, and is stable for as long as that exists. */
   readonly id: string;
   /** Display name. */
@@ -57,43 +57,43 @@ export interface Host {
    */
   start(
     operation: string,
-    prepare: () => Promise<Start | undefined>,
-    patience: Patience,
+    prepare: () => Promise<OperationStartInput | undefined>,
+    waitOptions: CapacityWaitOptions,
   ): Promise<'started' | 'full' | 'none'>;
   /**
    * Starts the operation's runner if it has none yet. If the runner has crashed, recovers its data in the background.
    */
-  lookAfter(operation: string): Promise<void>;
+  supervise(operation: string): Promise<void>;
   /** Lists the operations that have a directory on this host. */
   operations(): Promise<string[]>;
-  look(operation: string): Promise<RunnerLook['kind']>;
+  runnerStatus(operation: string): Promise<RunnerLiveness['kind']>;
   /** Uploads what a crashed runner left in its directory, and waits for the upload. */
-  bringHome(operation: string): Promise<void>;
+  recover(operation: string): Promise<void>;
   remove(operation: string): Promise<void>;
 }
 
 /** The inputs for a runner's order file. */
-export interface Start {
+export interface OperationStartInput {
   prepared: PreparedOperation;
   engine: FoundEngine;
   server: ServerAddress;
 }
 
 /** Do not start another runner within this time after the last one: it would find the directory already claimed. */
-const AGAIN_MS = 5000;
+const RESTART_DELAY_MS = 5000;
 /** How long the list of installed engines is cached. */
-const ENGINES_MS = 60_000;
+const ENGINE_CACHE_MS = 60_000;
 /** How long to wait for another worker on this host. After that, Temporal retries the start. */
-const LOCK_MS = 20_000;
+const LOCK_TIMEOUT_MS = 20_000;
 
 /** Opens this host's work directory, and assigns a host ID if there is none yet. */
-export async function openHost(settings: HostSettings): Promise<Host> {
+export async function openHost(settings: HostSettings): Promise<EngineHost> {
   const { workDir, maxOperations, env, log } = settings;
   const ops = join(workDir, 'ops');
-  await makePrivate(ops);
-  const id = await hostIdIn(workDir);
-  const alone = oneAtATime(join(workDir, 'start.lock'));
-  const waitInLine = createWaitingLine();
+  await createPrivateFolder(ops);
+  const id = await ensureHostId(workDir);
+  const exclusively = createHostLock(join(workDir, 'start.lock'));
+  const enqueue = createCapacityQueue();
   /**
    * Operations whose runners are known to be dead. Directories remain while plans await approval, and proving that a
    * runner is dead requires a scan of all processes, so the result is cached.
@@ -101,7 +101,7 @@ export async function openHost(settings: HostSettings): Promise<Host> {
   const dead = new Set<string>();
   const startedAt = new Map<string, number>();
   const salvaging = new Set<string>();
-  let known: { at: number; engines: Promise<FoundEngine[]> } | undefined;
+  let engineCache: { at: number; engines: Promise<FoundEngine[]> } | undefined;
 
   const folderOf = (operation: string): string => {
     // The ID becomes part of a path, so validate it.
@@ -109,16 +109,16 @@ export async function openHost(settings: HostSettings): Promise<Host> {
       throw new Error(`${operation} is not a valid operation ID`);
     return join(ops, operation);
   };
-  const look = async (operation: string): Promise<RunnerLook['kind']> =>
-    (await lookAtRunner(folderPaths(folderOf(operation)))).kind;
-  const bringHome = (operation: string): Promise<void> => salvageFolder(folderOf(operation), log);
+  const runnerStatus = async (operation: string): Promise<RunnerLiveness['kind']> =>
+    (await inspectRunner(folderPaths(folderOf(operation)))).kind;
+  const recover = (operation: string): Promise<void> => salvageFolder(folderOf(operation), log);
   const has = (operation: string): Promise<boolean> => exists(folderPaths(folderOf(operation)).order);
   const operations = async (): Promise<string[]> =>
     (await readdir(ops)).filter((name) => parseOperationId(name) !== undefined);
 
   async function isAlive(operation: string): Promise<boolean> {
     if (dead.has(operation)) return false;
-    const kind = await look(operation);
+    const kind = await runnerStatus(operation);
     if (kind === 'dead') dead.add(operation);
     // A runner may be about to claim the directory.
     return kind === 'free' ? has(operation) : kind !== 'dead';
@@ -132,15 +132,15 @@ export async function openHost(settings: HostSettings): Promise<Host> {
   async function run(operation: string): Promise<void> {
     const folder = folderOf(operation);
     startedAt.set(operation, Date.now());
-    const order = await readOrder(folderPaths(folder));
+    const order = await readRunnerOrder(folderPaths(folder));
     const { program } = settings;
     await startRunner({ folder, order, env, ...(program !== undefined && { program }) });
   }
 
-  function bringHomeInBackground(operation: string): void {
+  function recoverInBackground(operation: string): void {
     if (salvaging.has(operation)) return;
     salvaging.add(operation);
-    bringHome(operation)
+    recover(operation)
       .catch((error: unknown) =>
         log.warn({ err: error, operation }, 'cannot recover the data of a crashed runner yet'),
       )
@@ -152,36 +152,38 @@ export async function openHost(settings: HostSettings): Promise<Host> {
     name: hostname(),
     has,
     operations,
-    look,
-    bringHome,
+    runnerStatus,
+    recover,
     async engine(wanted) {
-      if (known === undefined || known.at < Date.now() - ENGINES_MS)
-        known = { at: Date.now(), engines: findEngines(env).then(({ engines }) => engines) };
-      return chooseEngine(await known.engines, wanted);
+      if (engineCache === undefined || engineCache.at < Date.now() - ENGINE_CACHE_MS)
+        engineCache = { at: Date.now(), engines: findEngines(env).then(({ engines }) => engines) };
+      return chooseEngine(await engineCache.engines, wanted);
     },
-    async start(operation, prepare, patience) {
+    async start(operation, prepare, waitOptions) {
       const admit = async (): Promise<'started' | 'full' | 'none'> => {
         if ((await countAlive()) >= maxOperations) return 'full';
         const start = await prepare();
         if (start === undefined) return 'none';
-        await writeOrder(folderOf(operation), orderOf(start, { ...settings, id }));
+        await writeRunnerOrder(folderOf(operation), buildRunnerOrder(start, { ...settings, id }));
         return 'started';
       };
-      const outcome = (await has(operation)) ? 'started' : await waitInLine(patience, () => alone(admit));
+      const outcome = (await has(operation))
+        ? 'started'
+        : await enqueue(waitOptions, () => exclusively(admit));
       if (outcome === 'started') await run(operation);
       return outcome;
     },
-    async lookAfter(operation) {
+    async supervise(operation) {
       if (!(await has(operation))) return;
-      switch (await look(operation)) {
+      switch (await runnerStatus(operation)) {
         case 'running':
           return;
         case 'free':
-          if ((startedAt.get(operation) ?? 0) < Date.now() - AGAIN_MS) await run(operation);
+          if ((startedAt.get(operation) ?? 0) < Date.now() - RESTART_DELAY_MS) await run(operation);
           return;
         case 'orphaned':
         case 'dead':
-          bringHomeInBackground(operation);
+          recoverInBackground(operation);
       }
     },
     async remove(operation) {
@@ -196,23 +198,23 @@ export async function openHost(settings: HostSettings): Promise<Host> {
  * Serializes work across all workers that share the work directory, so that two workers never hand out the same
  * capacity.
  */
-function oneAtATime(lockFile: string): <T>(work: () => Promise<T>) => Promise<T> {
+function createHostLock(lockFile: string): <T>(work: () => Promise<T>) => Promise<T> {
   let last: Promise<unknown> = Promise.resolve();
   return (work) => {
-    const done = last.then(() => withLock(lockFile, { timeoutMs: LOCK_MS }, work));
+    const done = last.then(() => withLock(lockFile, { timeoutMs: LOCK_TIMEOUT_MS }, work));
     last = done.catch(() => undefined);
     return done;
   };
 }
 
-async function hostIdIn(workDir: string): Promise<string> {
+async function ensureHostId(workDir: string): Promise<string> {
   const file = join(workDir, 'host-id');
   await writeOnce(file, randomUUID());
   return (await readFile(file, 'utf8')).trim();
 }
 
-function orderOf(
-  { prepared, engine, server }: Start,
+function buildRunnerOrder(
+  { prepared, engine, server }: OperationStartInput,
   { id, passEnvironment, cliConfigFile, times }: HostSettings & { id: string },
 ): RunnerOrder {
   const { operation, token } = prepared;
@@ -231,7 +233,7 @@ function orderOf(
 
 /** Uses the token in the directory, so recovery needs no more permissions than the runner had. */
 async function salvageFolder(folder: string, log: Logger): Promise<void> {
-  const client = await createServerClient(await readOrder(folderPaths(folder)));
+  const client = await createServerClient(await readRunnerOrder(folderPaths(folder)));
   try {
     await salvage({ folder, client, log });
   } finally {

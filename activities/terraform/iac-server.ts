@@ -55,7 +55,7 @@ export interface IacServer {
   operation(id: string, query?: Required<OperationQuery>): Promise<OperationView>;
   revoke(id: string, reason: string): Promise<RecordAnswer>;
   /** Marks the operation as lost, because its pods show that the runner is dead. */
-  lose(id: string, job: string): Promise<RecordAnswer>;
+  markLost(id: string, job: string): Promise<RecordAnswer>;
   /**
    * Writes the latest final state to a file.
    *
@@ -83,10 +83,10 @@ export async function openIacServer(address: ServerAddress, token: ServerToken):
     digestHeader: DIGEST_HEADER,
     idleMs: IDLE_MS,
   });
-  const ofRun = (run: string, path: string): string => `${RUNS_PATH}/${encodeURIComponent(run)}/${path}`;
-  const ofOperation = (id: string, path = ''): string =>
+  const runPath = (run: string, path: string): string => `${RUNS_PATH}/${encodeURIComponent(run)}/${path}`;
+  const operationPath = (id: string, path = ''): string =>
     `${OPERATIONS_PATH}/${encodeURIComponent(id)}${path}`;
-  async function orStored(stored: Promise<StoredAnswer>, path: string): Promise<string> {
+  async function storedDigest(stored: Promise<StoredAnswer>, path: string): Promise<string> {
     try {
       return (await stored).digest;
     } catch (error) {
@@ -97,43 +97,49 @@ export async function openIacServer(address: ServerAddress, token: ServerToken):
   return {
     address,
     requests,
-    pin: (run) => requests.json('GET', ofRun(run, 'pin')),
-    slot: (run) => requests.json('GET', ofRun(run, 'slot')),
-    grant: (run, turn) => requests.json('POST', ofRun(run, 'slot'), { turn }),
-    release: (run, turn) => requests.json('POST', ofRun(run, 'release'), { turn }),
-    snapshot: (run) => orNone(requests.json<RunSnapshot>('GET', ofRun(run, 'snapshot'))),
+    pin: (run) => requests.json('GET', runPath(run, 'pin')),
+    slot: (run) => requests.json('GET', runPath(run, 'slot')),
+    grant: (run, turn) => requests.json('POST', runPath(run, 'slot'), { turn }),
+    release: (run, turn) => requests.json('POST', runPath(run, 'release'), { turn }),
+    snapshot: (run) => undefinedIfNotStored(requests.json<RunSnapshot>('GET', runPath(run, 'snapshot'))),
     async storeArchive(run, file) {
-      const path = ofRun(run, 'artefact/archive');
+      const path = runPath(run, 'artefact/archive');
       const own = await fileDigest(file);
-      const digest = await orStored(requests.sendFile(path, file, own), path);
+      const digest = await storedDigest(requests.sendFile(path, file, own), path);
       return { digest, isOurs: digest === own };
     },
     storeVariables(run, bytes) {
-      const path = ofRun(run, 'artefact/variables');
-      return orStored(requests.sendBytes(path, bytes), path);
+      const path = runPath(run, 'artefact/variables');
+      return storedDigest(requests.sendBytes(path, bytes), path);
     },
-    makeSnapshot: (run, snapshot) => requests.json('POST', ofRun(run, 'snapshot'), snapshot),
-    plan: (run) => orNone(requests.json<StoredPlan>('GET', ofRun(run, 'plan'))),
+    makeSnapshot: (run, snapshot) => requests.json('POST', runPath(run, 'snapshot'), snapshot),
+    plan: (run) => undefinedIfNotStored(requests.json<StoredPlan>('GET', runPath(run, 'plan'))),
     remoteOutputs: (run, dataName) =>
-      orNone(requests.bytes(ofRun(run, `remote/${encodeURIComponent(dataName)}`), MAX_OUTPUTS_BYTES)),
-    prepare: (id, request) => requests.json('POST', ofOperation(id, '/prepare'), request),
+      undefinedIfNotStored(
+        requests.bytes(runPath(run, `remote/${encodeURIComponent(dataName)}`), MAX_OUTPUTS_BYTES),
+      ),
+    prepare: (id, request) => requests.json('POST', operationPath(id, '/prepare'), request),
     operation: (id, { after, wait } = { after: -1, wait: 0 }) =>
-      requests.json('GET', ofOperation(id, `?after=${after}&wait=${wait}`)),
-    revoke: (id, reason) => requests.json('POST', ofOperation(id, '/revoke'), { kind: 'revoke', reason }),
-    lose: (id, job) =>
-      requests.json('POST', ofOperation(id, '/revoke'), { kind: 'lost', proof: { kind: 'podsEnded', job } }),
-    fetchState: async (id, file) => (await requests.fetchFile(ofOperation(id, '/state'), file)) !== undefined,
+      requests.json('GET', operationPath(id, `?after=${after}&wait=${wait}`)),
+    revoke: (id, reason) => requests.json('POST', operationPath(id, '/revoke'), { kind: 'revoke', reason }),
+    markLost: (id, job) =>
+      requests.json('POST', operationPath(id, '/revoke'), {
+        kind: 'lost',
+        proof: { kind: 'podsEnded', job },
+      }),
+    fetchState: async (id, file) =>
+      (await requests.fetchFile(operationPath(id, '/state'), file)) !== undefined,
     variables: async (id) => {
-      const bytes = await requests.bytes(ofOperation(id, '/artefact/variables'), MAX_VARIABLES_BYTES);
+      const bytes = await requests.bytes(operationPath(id, '/artefact/variables'), MAX_VARIABLES_BYTES);
       return JSON.parse(bytes.toString('utf8')) as Variable[];
     },
     close: () => requests.close(),
   };
 }
 
-async function orNone<T>(asked: Promise<T>): Promise<T | undefined> {
+async function undefinedIfNotStored<T>(request: Promise<T>): Promise<T | undefined> {
   try {
-    return await asked;
+    return await request;
   } catch (error) {
     if (error instanceof ServerRefused && error.reason === 'NotStored') return undefined;
     throw error;

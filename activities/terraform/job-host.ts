@@ -7,20 +7,20 @@ import { KubeError, isAlreadyExists } from '../../kube/error.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
-import { Refused } from '../../components/terraform/runner/refused.js';
+import { OperationRefused } from '../../components/terraform/runner/refused.js';
 import type {
   StartAnswer,
   TfExecutingActivities,
   TfHostActivities,
 } from '../../workflows/terraform/contract-activities.js';
 import { fromKubeError } from '../core/kube-errors.js';
-import { accountKube, type ClusterReader } from './fetch/account.js';
+import { createWorkspaceKubeClient, type ClusterReader } from './fetch/account.js';
 import type { IacServer } from './iac-server.js';
-import { JOB_LABEL, jobOf, type JobServer } from './job.js';
-import { isOver } from './operation-news.js';
-import { askServer, refused } from './refusals.js';
-import { ENDS, type StartTask } from './start.js';
-import { refuseForeign, watchOperation, withHeartbeats } from './watch.js';
+import { JOB_LABEL, buildOperationJob, type JobServer } from './job.js';
+import { isOperationFinished } from './operation-news.js';
+import { awaitServerResponse, refusedAnswer } from './refusals.js';
+import { START_REJECTION_REASONS, type StartTask } from './start.js';
+import { assertOperationOfRun, watchOperation, withHeartbeats } from './watch.js';
 
 export interface JobDeps {
   server: IacServer;
@@ -29,62 +29,66 @@ export interface JobDeps {
   /** Overrides for the runner's default timings. */
   times?: JobServer['times'];
   /** Interval between polls of an operation's pods, in milliseconds. */
-  lookMs?: number;
+  pollMs?: number;
 }
 
-const LOOK_MS = 5000;
+const POLL_MS = 5000;
 
 /** The activities for executionMode k8s. */
 export function createJobActivities(deps: JobDeps): TfExecutingActivities & TfHostActivities {
-  const { server, lookMs = LOOK_MS } = deps;
+  const { server, pollMs = POLL_MS } = deps;
   return {
     tfStartOperation: (task) => withHeartbeats(() => startJob(deps, task)),
     async tfWatchOperation(task) {
-      const pin = await askServer(server.pin(task.run));
-      let lookedAt = 0;
-      const news = await watchOperation(server, task, {
+      const pin = await awaitServerResponse(server.pin(task.run));
+      let polledAt = 0;
+      const update = await watchOperation(server, task, {
         nameOf: (job) => `Job ${pin.namespace}/${job}`,
-        look: async (view) => {
+        poll: async (view) => {
           // An operation that runs on a host has no pods, even if a caller uses this activity for it, so pods would
           // prove nothing.
-          if (pin.executionMode !== 'k8s' || Date.now() < lookedAt + lookMs) return;
-          lookedAt = Date.now();
+          if (pin.executionMode !== 'k8s' || Date.now() < polledAt + pollMs) return;
+          polledAt = Date.now();
           // The server reports the operation's progress even while the pods cannot be read.
-          await endDead(deps, pin, view).catch((error: unknown) => {
+          await endIfPodsExited(deps, pin, view).catch((error: unknown) => {
             deps.log.warn({ err: error, operation: task.operation }, 'cannot check the pods of an operation');
           });
         },
       });
-      if (news.state === 'revoked' && pin.executionMode === 'k8s')
-        await removeRevoked(deps, pin, task.operation);
-      return news;
+      if (update.state === 'revoked' && pin.executionMode === 'k8s')
+        await deleteRevokedJob(deps, pin, task.operation);
+      return update;
     },
   };
 }
 
 /** Creates the operation's Job, or adopts it if it already exists. Rejections are returned, not thrown. */
 async function startJob(deps: JobDeps, { run, operation, place }: StartTask): Promise<StartAnswer> {
-  refuseForeign(run, operation);
+  assertOperationOfRun(run, operation);
   const { server, times } = deps;
   if (place.mode !== 'k8s')
-    return refused('BadRequest', `executionMode ${place.mode} does not run on this task queue`);
+    return refusedAnswer('BadRequest', `executionMode ${place.mode} does not run on this task queue`);
   const job = jobName(operation);
   try {
     const pin = await server.pin(run);
-    const object = await jobOf(pin, operation, { address: server.address, ...(times && { times }) });
-    const { kube, user } = accountKube(deps.cluster, pin, new AbortController().signal);
+    const object = await buildOperationJob(pin, operation, {
+      address: server.address,
+      ...(times && { times }),
+    });
+    const { kube, user } = createWorkspaceKubeClient(deps.cluster, pin, new AbortController().signal);
     const { record } = await server.prepare(operation, { executionMode: 'k8s', hostId: job });
     const started: StartAnswer = { kind: 'started', hostId: job, host: `Job ${pin.namespace}/${job}` };
-    if (isOver(record)) return started;
-    return (await create(kube, object, user)) ?? started;
+    if (isOperationFinished(record)) return started;
+    return (await createJob(kube, object, user)) ?? started;
   } catch (error) {
-    if (error instanceof Refused) return refused(error.reason, error.message);
-    if (error instanceof ServerRefused && ENDS.has(error.reason)) return refused(error.reason, error.message);
+    if (error instanceof OperationRefused) return refusedAnswer(error.reason, error.message);
+    if (error instanceof ServerRefused && START_REJECTION_REASONS.has(error.reason))
+      return refusedAnswer(error.reason, error.message);
     throw error;
   }
 }
 
-async function create(
+async function createJob(
   kube: KubeClient,
   object: KubeObject,
   user: string,
@@ -97,7 +101,7 @@ async function create(
     if (!(error instanceof KubeError)) throw error;
     const failure = fromKubeError(error, { identity: user, effect: 'None' });
     if (failure.kind === 'retry') throw error;
-    return refused(failure.reason, failure.message);
+    return refusedAnswer(failure.reason, failure.message);
   }
 }
 
@@ -105,11 +109,11 @@ async function create(
  * Deletes the Job of an operation that will never start, for example because its image cannot be pulled. Nothing else
  * would delete it. If the service account lacks permission, the Job remains, harmlessly, until a user deletes it.
  */
-async function removeRevoked({ cluster, log }: JobDeps, pin: RunPin, operation: string): Promise<void> {
+async function deleteRevokedJob({ cluster, log }: JobDeps, pin: RunPin, operation: string): Promise<void> {
   const { namespace } = pin;
   const name = jobName(operation);
   try {
-    const { kube } = accountKube(cluster, pin, new AbortController().signal);
+    const { kube } = createWorkspaceKubeClient(cluster, pin, new AbortController().signal);
     const key = { apiVersion: 'batch/v1', kind: 'Job', namespace, name };
     await kube.delete(key, { propagationPolicy: 'Background' });
   } catch (error) {
@@ -126,14 +130,14 @@ type Pod = KubeObject & { status?: { phase?: string } };
  * Ends an operation whose pods have all terminated without a result. Missing pods prove nothing, because their node may
  * not know that they were deleted (T7.5).
  */
-async function endDead(
+async function endIfPodsExited(
   { server, cluster }: JobDeps,
   pin: RunPin,
   { operation, record }: OperationView,
 ): Promise<void> {
-  if (isOver(record)) return;
+  if (isOperationFinished(record)) return;
   const { id } = operation;
-  const { kube } = accountKube(cluster, pin, new AbortController().signal);
+  const { kube } = createWorkspaceKubeClient(cluster, pin, new AbortController().signal);
   const { items } = await kube.list<Pod>(
     { apiVersion: 'v1', kind: 'Pod' },
     { namespace: pin.namespace, labelSelector: `${JOB_LABEL}=${id}` },
@@ -145,6 +149,6 @@ async function endDead(
     await server.revoke(id, 'its Job ended before the operation started');
   } catch (error) {
     if (!(error instanceof ServerRefused) || error.reason !== 'Begun') throw error;
-    await server.lose(id, jobName(id));
+    await server.markLost(id, jobName(id));
   }
 }

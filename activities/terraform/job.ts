@@ -4,22 +4,22 @@
 import { readFile } from 'node:fs/promises';
 import { TERRAFORM_GROUP } from '../../api/terraform/kind-names.js';
 import { jobName, parseOperationId } from '../../api/terraform/operation-terms.js';
-import { accountIn } from '../../api/terraform/pinned-specs.js';
+import { getRunServiceAccount } from '../../api/terraform/pinned-specs.js';
 import { SERVER_AUDIENCE, type RunPin } from '../../api/terraform/run-pin.js';
 import { POD_VARIABLES, type RunnerTimes } from '../../api/terraform/runner-order.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import type { KubeObject } from '../../kube/object.js';
-import { Refused } from '../../components/terraform/runner/refused.js';
+import { OperationRefused } from '../../components/terraform/runner/refused.js';
 import type { ServerAddress } from '../../components/terraform/shared/server-requests.js';
 
 /** The paths of node and the runner in the Drover image, which is the base of all engine images. */
-const PROGRAM = ['/nodejs/bin/node', '--max-semi-space-size=1', '/app/dist/programs/runner.js'];
+const RUNNER_COMMAND = ['/nodejs/bin/node', '--max-semi-space-size=1', '/app/dist/programs/runner.js'];
 const FOLDER = '/drover';
 const TOKENS = '/var/run/secrets/drover';
 const GRACE_SECONDS = 3600;
 const TOKEN_SECONDS = 3600;
 /** Finished Jobs are kept for a while, because their pods show how the runner ended. */
-const KEPT_SECONDS = 86_400;
+const JOB_TTL_SECONDS = 86_400;
 /** Set on a Job and its pods. */
 export const JOB_LABEL = 'iac.drover.dev/operation';
 
@@ -44,12 +44,16 @@ const ownerOf = ({
 });
 
 /** @throws Refused `InvalidWorkspace` */
-export async function jobOf(pin: RunPin, operation: string, server: JobServer): Promise<KubeObject> {
+export async function buildOperationJob(
+  pin: RunPin,
+  operation: string,
+  server: JobServer,
+): Promise<KubeObject> {
   const { namespace, specs } = pin;
   const { job } = specs?.workspace ?? {};
-  const serviceAccountName = accountIn(specs);
+  const serviceAccountName = getRunServiceAccount(specs);
   if (job === undefined || serviceAccountName === undefined)
-    throw new Refused({
+    throw new OperationRefused({
       reason: 'InvalidWorkspace',
       message: 'executionMode k8s needs spec.job and spec.serviceAccountName in the workspace',
     });
@@ -69,7 +73,7 @@ export async function jobOf(pin: RunPin, operation: string, server: JobServer): 
       backoffLimit: 0,
       completions: 1,
       parallelism: 1,
-      ttlSecondsAfterFinished: KEPT_SECONDS,
+      ttlSecondsAfterFinished: JOB_TTL_SECONDS,
       template: {
         metadata: { labels },
         spec: {
@@ -77,7 +81,7 @@ export async function jobOf(pin: RunPin, operation: string, server: JobServer): 
           serviceAccountName,
           terminationGracePeriodSeconds: job.terminationGracePeriodSeconds ?? GRACE_SECONDS,
           securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
-          containers: [await containerOf(operation, job, server)],
+          containers: [await buildRunnerContainer(operation, job, server)],
           volumes: [
             { name: 'operation', emptyDir: {} },
             {
@@ -101,7 +105,7 @@ export async function jobOf(pin: RunPin, operation: string, server: JobServer): 
   };
 }
 
-async function containerOf(
+async function buildRunnerContainer(
   operation: string,
   { image, resources }: NonNullable<WorkspaceSpec['job']>,
   { address: { url, caFile }, times }: JobServer,
@@ -116,7 +120,7 @@ async function containerOf(
   return {
     name: 'runner',
     image,
-    command: [...PROGRAM, FOLDER],
+    command: [...RUNNER_COMMAND, FOLDER],
     ...(resources !== undefined && { resources }),
     env: Object.entries(variables).map(([name, value]) => ({ name, value })),
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },

@@ -1,29 +1,35 @@
 /** Builds the operation updates that workflows receive. They hold small facts, never file contents (T17.2). */
-import { doubtsAfterLoss, gatherInstances } from '../../api/terraform/apply-progress.js';
+import { findInDoubtAfterLoss, createInstanceCollector } from '../../api/terraform/apply-progress.js';
 import type { OperationRecord, OperationView } from '../../api/terraform/operation.js';
 import type { InDoubt, OperationResult } from '../../api/terraform/operation-result.js';
-import { judgeApply, judgePlan, type ApplyVerdict, type PlanVerdict } from '../../api/terraform/verdict.js';
-import type { OperationEndNews, OperationNews } from '../../workflows/terraform/contract-activities.js';
+import {
+  evaluateApplyResult,
+  evaluatePlanResult,
+  type ApplyVerdict,
+  type PlanVerdict,
+} from '../../api/terraform/verdict.js';
+import type { OperationEndUpdate, OperationUpdate } from '../../workflows/terraform/contract-activities.js';
 import type { IacServer } from './iac-server.js';
 import { readStateInstances } from '../../components/terraform/runner/state-file.js';
-import { readingState, shownOutputs } from './outputs.js';
+import { withStateFile, readPublicOutputs } from './outputs.js';
 
 /** Whether an operation has reached a final state. */
-export const isOver = ({ state }: OperationRecord): boolean => state !== 'prepared' && state !== 'started';
+export const isOperationFinished = ({ state }: OperationRecord): boolean =>
+  state !== 'prepared' && state !== 'started';
 
 /**
  * Builds the update for an operation.
  *
  * @param nameOf returns the display name of a host
  */
-export async function newsOf(
+export async function buildOperationUpdate(
   server: IacServer,
   view: OperationView,
   nameOf: (hostId: string) => string,
-): Promise<OperationNews> {
+): Promise<OperationUpdate> {
   const { operation, record, revision, heartbeatAt, step, moves, control } = view;
   const hostId = record.state === 'started' ? record.runner.hostId : resultOf(record)?.runner.hostId;
-  const end = await endOf(server, view);
+  const end = await buildEndUpdate(server, view);
   return {
     operation: operation.id,
     revision,
@@ -51,13 +57,13 @@ function resultOf(record: OperationRecord): OperationResult | undefined {
   }
 }
 
-async function endOf(
+async function buildEndUpdate(
   server: IacServer,
   { operation, record, moves, heartbeatAt }: OperationView,
-): Promise<OperationEndNews | undefined> {
+): Promise<OperationEndUpdate | undefined> {
   const { id, run, kind } = operation;
   const none = { inDoubt: [], inDoubtCount: 0 };
-  if (!isOver(record)) return undefined;
+  if (!isOperationFinished(record)) return undefined;
   if (record.state === 'revoked') return { verdict: { kind: 'revoked', reason: record.reason }, ...none };
   const result = resultOf(record);
   const found = {
@@ -71,9 +77,9 @@ async function endOf(
     return { verdict: { kind: 'plan', verdict, ...made }, ...found };
   }
   const { state } = await server.slot(run);
-  const outputs = await shownOutputs(server, id);
+  const outputs = await readPublicOutputs(server, id);
   // The runner's directory has not been inspected, so its last report is all that is known.
-  const lost = result === undefined ? await doubtsOf(server, id, moves) : undefined;
+  const lost = result === undefined ? await findInDoubtResources(server, id, moves) : undefined;
   return {
     verdict: { kind: 'apply', verdict: applyVerdict(result, heartbeatAt) },
     ...found,
@@ -85,26 +91,33 @@ async function endOf(
   };
 }
 
-async function doubtsOf(
+async function findInDoubtResources(
   server: IacServer,
   operation: string,
   moves: OperationView['moves'],
 ): Promise<InDoubt[]> {
-  const known = await readingState(server, operation, async (file) => (await readStateInstances(file)).known);
-  return doubtsAfterLoss(moves, known ?? gatherInstances());
+  const known = await withStateFile(
+    server,
+    operation,
+    async (file) => (await readStateInstances(file)).known,
+  );
+  return findInDoubtAfterLoss(moves, known ?? createInstanceCollector());
 }
 
 const planVerdict = (result: OperationResult | undefined): PlanVerdict =>
   result === undefined
     ? { phase: 'lost', message: "the plan's runner was lost without reporting a result" }
-    : judgePlan(result);
+    : evaluatePlanResult(result);
 
-function applyVerdict(result: OperationResult | undefined, heardAt: string | undefined): ApplyVerdict {
-  if (result !== undefined) return judgeApply(result);
+function applyVerdict(
+  result: OperationResult | undefined,
+  lastHeartbeatAt: string | undefined,
+): ApplyVerdict {
+  if (result !== undefined) return evaluateApplyResult(result);
   const last =
-    heardAt === undefined
+    lastHeartbeatAt === undefined
       ? 'its runner never sent a heartbeat, so the whole plan is in doubt although no resources are listed'
-      : `its runner's last heartbeat was at ${heardAt}; changes started after that are not listed as in doubt`;
+      : `its runner's last heartbeat was at ${lastHeartbeatAt}; changes started after that are not listed as in doubt`;
   return {
     phase: 'apply_unknown',
     reason: 'RunnerLost',

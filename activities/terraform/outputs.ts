@@ -3,14 +3,14 @@ import { createReadStream } from 'node:fs';
 import { mkdtemp, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { secretsOf } from '../../api/core/redact.js';
-import { createPlaceReader } from '../../api/terraform/json-paths.js';
+import { createSecretRedactor } from '../../api/core/redact.js';
+import { createJsonPathReader } from '../../api/terraform/json-paths.js';
 import type { ByteRange } from '../../api/terraform/state.js';
-import { secretTexts } from '../../api/terraform/variables.js';
+import { collectSecretValues } from '../../api/terraform/variables.js';
 import type { IacServer } from './iac-server.js';
 
 /** Total size of names and values. */
-const MAX_SHOWN_BYTES = 1024;
+const MAX_PUBLIC_BYTES = 1024;
 
 interface FoundOutput {
   value?: ByteRange;
@@ -21,21 +21,22 @@ interface FoundOutput {
  * Returns the outputs of the latest final state, as JSON values keyed by name. An output that contains the value of a
  * secret variable is omitted, even if the configuration does not mark it as sensitive.
  */
-export const shownOutputs = (
+export const readPublicOutputs = (
   server: IacServer,
   operation: string,
 ): Promise<Record<string, string> | undefined> =>
-  readingState(server, operation, async (file) => {
-    const secrets = secretsOf();
-    for (const text of secretTexts(await server.variables(operation))) secrets.add(text);
-    const isSecret = (text: string): boolean => texts(text).some((each) => secrets.redact(each) !== each);
-    return outputsIn(file, isSecret);
+  withStateFile(server, operation, async (file) => {
+    const secrets = createSecretRedactor();
+    for (const text of collectSecretValues(await server.variables(operation))) secrets.add(text);
+    const isSecret = (text: string): boolean =>
+      extractStrings(text).some((each) => secrets.redact(each) !== each);
+    return readOutputsFromState(file, isSecret);
   });
 
 /**
  * Downloads the latest final state, if there is one, to a private temporary file that exists only while `read` runs.
  */
-export async function readingState<T>(
+export async function withStateFile<T>(
   server: Pick<IacServer, 'fetchState'>,
   operation: string,
   read: (file: string) => Promise<T>,
@@ -50,7 +51,7 @@ export async function readingState<T>(
 }
 
 /** Returns the JSON text itself, plus every decoded key and string in it. */
-function texts(json: string): string[] {
+function extractStrings(json: string): string[] {
   const found = [json];
   JSON.parse(json, (key, value: unknown) => {
     found.push(key);
@@ -61,7 +62,7 @@ function texts(json: string): string[] {
 }
 
 /** Reads the publishable outputs of a state file in file order, skipping those that exceed the size limit. */
-export async function outputsIn(
+export async function readOutputsFromState(
   file: string,
   isSecret: (json: string) => boolean,
 ): Promise<Record<string, string>> {
@@ -69,7 +70,7 @@ export async function outputsIn(
   const handle = await open(file, 'r');
   try {
     const shown: Record<string, string> = {};
-    let left = MAX_SHOWN_BYTES;
+    let left = MAX_PUBLIC_BYTES;
     for (const [name, { value, isSensitive }] of found) {
       if (value === undefined || isSensitive) continue;
       const bytes = value.end - value.start;
@@ -90,15 +91,15 @@ export async function outputsIn(
 
 async function findOutputs(file: string): Promise<Map<string, FoundOutput>> {
   const found = new Map<string, FoundOutput>();
-  const of = (name: string): FoundOutput => {
+  const outputNamed = (name: string): FoundOutput => {
     const output = found.get(name) ?? { isSensitive: false };
     found.set(name, output);
     return output;
   };
-  const reader = createPlaceReader(
+  const reader = createJsonPathReader(
     { value: ['outputs', '{}', 'value'], sensitive: ['outputs', '{}', 'sensitive'] },
     ({ name, at, start, end, text }) => {
-      const output = of(String(at[0]));
+      const output = outputNamed(String(at[0]));
       // If the key appears twice, the output is sensitive when either value marks it so.
       if (name === 'sensitive') output.isSensitive ||= text !== 'false';
       else output.value = { start, end };

@@ -2,9 +2,9 @@
 import type { Redactor } from '../../api/core/redact.js';
 import { cutText, printable } from '../../api/core/text.js';
 import { withBoundedSignal } from '../core/bounded-signal.js';
-import { exchange, type Outgoing } from '../core/http-exchange.js';
+import { sendHttpRequest, type OutboundDeps } from '../core/http-exchange.js';
 
-export interface Posting {
+export interface ServicePostRequest {
   url: URL;
   /** Keyed by lowercase name. */
   headers: Map<string, string>;
@@ -13,7 +13,7 @@ export interface Posting {
 }
 
 /** The outcome of a request. Messages are shown to users, so they are sanitized, truncated and redacted. */
-export type Posted =
+export type ServicePostResult =
   | { kind: 'answered'; status: number; text: string; message: string }
   /** Nothing was sent, and a retry cannot help. */
   | { kind: 'refused'; reason: string; message: string }
@@ -26,11 +26,11 @@ const QUOTED_CHARACTERS = 120;
  * Sends the request once. Redirects are not followed, because the user did not configure their target. Throws only if
  * the signal is aborted.
  */
-export async function post(
-  { url, headers, body, timeoutMs }: Posting,
-  outgoing: Outgoing,
+export async function postToService(
+  { url, headers, body, timeoutMs }: ServicePostRequest,
+  outgoing: OutboundDeps,
   { signal, redact }: { signal: AbortSignal; redact: Redactor },
-): Promise<Posted> {
+): Promise<ServicePostResult> {
   const host = url.host;
   const refused = outgoing.egress.refuse(url);
   if (refused !== undefined)
@@ -40,16 +40,21 @@ export async function post(
       message: `${host} is not allowed: ${redact(refused)}`,
     };
   const answer = await withBoundedSignal(signal, timeoutMs, (bounded) =>
-    exchange({ method: 'POST', url, headers, body, insecure: false }, outgoing, bounded),
+    sendHttpRequest({ method: 'POST', url, headers, body, insecure: false }, outgoing, bounded),
   );
   signal.throwIfAborted();
   switch (answer.kind) {
     case 'answered': {
       const { status, text } = answer;
       const quoted = cutText(printable(redact(text)), QUOTED_CHARACTERS, '…');
-      const said = quoted === '' ? '' : ` (${JSON.stringify(quoted)})`;
-      const moved = status >= 300 && status < 400 ? '; redirects are not followed' : '';
-      return { kind: 'answered', status, text, message: `${host} returned HTTP ${status}${said}${moved}` };
+      const excerpt = quoted === '' ? '' : ` (${JSON.stringify(quoted)})`;
+      const redirectNote = status >= 300 && status < 400 ? '; redirects are not followed' : '';
+      return {
+        kind: 'answered',
+        status,
+        text,
+        message: `${host} returned HTTP ${status}${excerpt}${redirectNote}`,
+      };
     }
     case 'aborted':
       return { kind: 'broken', message: `${host} did not respond within ${timeoutMs / 1000} s` };

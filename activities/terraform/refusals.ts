@@ -1,9 +1,9 @@
 import { ApplicationFailure } from '@temporalio/common';
 import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
-import type { Refused } from '../../workflows/terraform/contract-activities.js';
+import type { TfRefusedAnswer } from '../../workflows/terraform/contract-activities.js';
 
 /** Rejections that a retry cannot fix: the run is unknown or finished, or the request is invalid. */
-const FINAL: ReadonlySet<string> = new Set([
+const PERMANENT_REASONS: ReadonlySet<string> = new Set([
   'UnknownOperation',
   'UnknownRequest',
   'Ended',
@@ -17,18 +17,25 @@ const FINAL: ReadonlySet<string> = new Set([
  *
  * @param alsoFinal additional reasons to treat as permanent
  */
-export async function askServer<T>(
-  asked: Promise<T>,
+export async function awaitServerResponse<T>(
+  request: Promise<T>,
   alsoFinal: ReadonlySet<string> = new Set(),
 ): Promise<T> {
   try {
-    return await asked;
+    return await request;
   } catch (error) {
-    if (error instanceof ServerRefused && (FINAL.has(error.reason) || alsoFinal.has(error.reason)))
+    if (
+      error instanceof ServerRefused &&
+      (PERMANENT_REASONS.has(error.reason) || alsoFinal.has(error.reason))
+    )
       throw ApplicationFailure.nonRetryable(error.message, error.reason);
     throw error;
   }
 }
 
 /** Builds a rejection that an activity returns instead of throwing. */
-export const refused = (reason: string, message: string): Refused => ({ kind: 'refused', reason, message });
+export const refusedAnswer = (reason: string, message: string): TfRefusedAnswer => ({
+  kind: 'refused',
+  reason,
+  message,
+});

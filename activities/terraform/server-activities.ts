@@ -6,44 +6,45 @@ import type { SlotView } from '../../api/terraform/run-pin.js';
 import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
 import type { GrantAnswer, TfMainActivities } from '../../workflows/terraform/contract-activities.js';
 import type { IacServer } from './iac-server.js';
-import { askServer } from './refusals.js';
-import { refuseForeign, watchOperation, type Look } from './watch.js';
+import { awaitServerResponse } from './refusals.js';
+import { assertOperationOfRun, watchOperation, type OperationPoller } from './watch.js';
 
 /** Another run may take or release the slot between the read and the grant. */
-const MAX_LOOKS = 5;
-const CHANGED: ReadonlySet<string> = new Set(['OtherTurn', 'Locked', 'NotHolder']);
+const MAX_GRANT_ATTEMPTS = 5;
+const SLOT_CHANGED_REASONS: ReadonlySet<string> = new Set(['OtherTurn', 'Locked', 'NotHolder']);
 
-const NO_LOOK: Look = () => Promise.resolve();
+const NO_POLL: OperationPoller = () => Promise.resolve();
 const byId = (hostId: string): string => hostId;
 
 export function createServerActivities(
   server: IacServer,
 ): Pick<TfMainActivities, 'tfGrant' | 'tfRelease' | 'tfRevoke' | 'tfWatchRecord'> {
   return {
-    tfWatchRecord: (task) => watchOperation(server, task, { look: NO_LOOK, nameOf: byId }),
+    tfWatchRecord: (task) => watchOperation(server, task, { poll: NO_POLL, nameOf: byId }),
     async tfGrant({ run }) {
-      const { isReconcile } = await askServer(server.pin(run));
-      let slot = await askServer(server.slot(run));
-      for (let looks = 1; ; looks += 1) {
+      const { isReconcile } = await awaitServerResponse(server.pin(run));
+      let slot = await awaitServerResponse(server.slot(run));
+      for (let attempt = 1; ; attempt += 1) {
         if (slot.held?.kind === 'run' && slot.held.holder === run)
           return { kind: 'granted', turn: slot.turn };
-        const held = heldBack(slot, isReconcile);
+        const held = findGrantBlocker(slot, isReconcile);
         if (held !== undefined) return held;
         try {
           return { kind: 'granted', turn: (await server.grant(run, slot.turn)).turn };
         } catch (error) {
-          const hasChanged = error instanceof ServerRefused && CHANGED.has(error.reason);
-          if (!hasChanged || looks === MAX_LOOKS) return await askServer(Promise.reject(error as Error));
+          const hasChanged = error instanceof ServerRefused && SLOT_CHANGED_REASONS.has(error.reason);
+          if (!hasChanged || attempt === MAX_GRANT_ATTEMPTS)
+            return await awaitServerResponse(Promise.reject(error as Error));
         }
         slot = await server.slot(run);
       }
     },
     async tfRelease({ run, turn }) {
-      const { held } = await askServer(server.release(run, turn));
+      const { held } = await awaitServerResponse(server.release(run, turn));
       return { kind: held?.kind === 'recovery' ? 'recovery' : 'free' };
     },
     async tfRevoke({ run, operation, reason }) {
-      refuseForeign(run, operation);
+      assertOperationOfRun(run, operation);
       try {
         await server.revoke(operation, reason);
         return { kind: 'revoked' };
@@ -59,7 +60,7 @@ export function createServerActivities(
 }
 
 /** Returns the reason why a run must wait, or undefined if the slot is available. */
-function heldBack({ held, locked }: SlotView, isReconcile: boolean): GrantAnswer | undefined {
+function findGrantBlocker({ held, locked }: SlotView, isReconcile: boolean): GrantAnswer | undefined {
   if (locked !== undefined) {
     const message = `the workspace has been locked since ${locked.since}: ${locked.reason}`;
     return { kind: 'held', by: 'lock', reason: 'Locked', message };

@@ -1,16 +1,16 @@
 /** Starts operations in runners on this host (T2.5, T7.2, T7.4). */
 import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
 import type { StartAnswer, TfExecutingActivities } from '../../workflows/terraform/contract-activities.js';
-import type { Host, Start } from './host.js';
+import type { EngineHost, OperationStartInput } from './host.js';
 import type { IacServer } from './iac-server.js';
-import { isOver } from './operation-news.js';
-import { refused } from './refusals.js';
-import { refuseForeign } from './watch.js';
+import { isOperationFinished } from './operation-news.js';
+import { refusedAnswer } from './refusals.js';
+import { assertOperationOfRun } from './watch.js';
 
 export type StartTask = Parameters<TfExecutingActivities['tfStartOperation']>[0];
 
 /** Rejections that mean the operation must not start. */
-export const ENDS: ReadonlySet<string> = new Set([
+export const START_REJECTION_REASONS: ReadonlySet<string> = new Set([
   'UnknownOperation',
   'Begun',
   'Ended',
@@ -30,19 +30,19 @@ export const ENDS: ReadonlySet<string> = new Set([
  * | returning its result   | a runner                  | a retry, which finds the directory already claimed   |
  */
 export async function startOnHost(
-  { server, host }: { server: IacServer; host: Host },
+  { server, host }: { server: IacServer; host: EngineHost },
   task: StartTask,
   signal?: AbortSignal,
 ): Promise<StartAnswer> {
-  refuseForeign(task.run, task.operation);
+  assertOperationOfRun(task.run, task.operation);
   let answer: StartAnswer = { kind: 'started', hostId: host.id, host: host.name };
-  const prepare = async (): Promise<Start | undefined> => {
-    const asked = await ask(server, host, task);
-    if (asked.kind !== 'prepared') {
-      answer = asked;
+  const prepare = async (): Promise<OperationStartInput | undefined> => {
+    const result = await prepareOperation(server, host, task);
+    if (result.kind !== 'prepared') {
+      answer = result;
       return undefined;
     }
-    return asked.start;
+    return result.start;
   };
   const { since = Date.now(), waitMs = 0 } = task;
   const outcome = await host.start(task.operation, prepare, {
@@ -55,24 +55,25 @@ export async function startOnHost(
 }
 
 /** Selects an engine and prepares the operation on the server. Rejections are returned, not thrown. */
-async function ask(
+async function prepareOperation(
   server: IacServer,
-  host: Host,
+  host: EngineHost,
   { run, operation, place }: StartTask,
-): Promise<StartAnswer | { kind: 'prepared'; start: Start }> {
+): Promise<StartAnswer | { kind: 'prepared'; start: OperationStartInput }> {
   try {
     const found = await host.engine((await server.pin(run)).engine);
-    if ('reason' in found) return refused(found.reason, found.message);
+    if ('reason' in found) return refusedAnswer(found.reason, found.message);
     const prepared = await server.prepare(operation, { executionMode: place.mode, hostId: host.id });
     const { record } = prepared;
     const other =
       record.state === 'started' && record.runner.hostId !== host.id ? record.runner.hostId : undefined;
     if (other !== undefined) return { kind: 'started', hostId: other, host: other };
     // The watch activity reports how the operation ended.
-    if (isOver(record)) return { kind: 'started', hostId: host.id, host: host.name };
+    if (isOperationFinished(record)) return { kind: 'started', hostId: host.id, host: host.name };
     return { kind: 'prepared', start: { prepared, engine: found.engine, server: server.address } };
   } catch (error) {
-    if (error instanceof ServerRefused && ENDS.has(error.reason)) return refused(error.reason, error.message);
+    if (error instanceof ServerRefused && START_REJECTION_REASONS.has(error.reason))
+      return refusedAnswer(error.reason, error.message);
     throw error;
   }
 }

@@ -2,9 +2,9 @@
 import type { Logger } from 'pino';
 import type { OperationRecord } from '../../api/terraform/operation.js';
 import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
-import type { Host } from './host.js';
+import type { EngineHost } from './host.js';
 import type { IacServer } from './iac-server.js';
-import { isOver } from './operation-news.js';
+import { isOperationFinished } from './operation-news.js';
 
 /**
  * Recovers the data of crashed runners, and removes the directories of finished runs. Until a run finishes, its apply
@@ -17,13 +17,13 @@ export async function sweepHost({
   log,
 }: {
   server: IacServer;
-  host: Host;
+  host: EngineHost;
   log: Logger;
 }): Promise<void> {
   for (const operation of await host.operations()) {
     try {
       const { record, isRunOver } = await server.operation(operation);
-      if (!isOver(record)) await host.lookAfter(operation);
+      if (!isOperationFinished(record)) await host.supervise(operation);
       else if (isRunOver === true) await removeFolder(host, operation, record);
     } catch (error) {
       const isUnknown = error instanceof ServerRefused && error.reason === 'UnknownOperation';
@@ -32,11 +32,11 @@ export async function sweepHost({
   }
 }
 
-async function removeFolder(host: Host, operation: string, record: OperationRecord): Promise<void> {
-  const kind = await host.look(operation);
+async function removeFolder(host: EngineHost, operation: string, record: OperationRecord): Promise<void> {
+  const kind = await host.runnerStatus(operation);
   if (kind !== 'free' && kind !== 'dead') return;
   // The run continued without this operation, whose directory may hold a state that was never uploaded (T7.5).
   if (kind === 'dead' && record.state === 'lost' && record.proof.kind === 'released')
-    await host.bringHome(operation);
+    await host.recover(operation);
   await host.remove(operation);
 }

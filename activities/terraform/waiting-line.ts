@@ -1,7 +1,7 @@
 /** The queue of operations that wait for capacity on a host. The one that has waited longest starts first (T2.5). */
 import { setTimeout as sleep } from 'node:timers/promises';
 
-export interface Patience {
+export interface CapacityWaitOptions {
   /** When the operation first tried to start on any host, in milliseconds since the Unix epoch. */
   since: number;
   /** How long it may wait in this queue. */
@@ -10,26 +10,29 @@ export interface Patience {
 }
 
 /** Retries `attempt` whenever the caller is first in the queue, until there is capacity or the wait times out. */
-export type WaitInLine = <T>(patience: Patience, attempt: () => Promise<T | 'full'>) => Promise<T | 'full'>;
+export type WaitForHostCapacity = <T>(
+  options: CapacityWaitOptions,
+  attempt: () => Promise<T | 'full'>,
+) => Promise<T | 'full'>;
 
-const LOOK_MS = 200;
+const POLL_MS = 200;
 
-export function createWaitingLine(): WaitInLine {
-  const waiting = new Set<Patience>();
-  return async (patience, attempt) => {
-    const { since, waitMs, signal } = patience;
+export function createCapacityQueue(): WaitForHostCapacity {
+  const waiting = new Set<CapacityWaitOptions>();
+  return async (options, attempt) => {
+    const { since, waitMs, signal } = options;
     const deadline = Date.now() + waitMs;
     try {
       for (;;) {
         const isFirst = [...waiting].every((other) => other.since >= since);
         const outcome = isFirst ? await attempt() : 'full';
         if (outcome !== 'full' || Date.now() >= deadline) return outcome;
-        waiting.add(patience);
-        await sleep(LOOK_MS);
+        waiting.add(options);
+        await sleep(POLL_MS);
         signal?.throwIfAborted();
       }
     } finally {
-      waiting.delete(patience);
+      waiting.delete(options);
     }
   };
 }

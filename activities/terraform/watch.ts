@@ -3,19 +3,19 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Context } from '@temporalio/activity';
 import { parseOperationId } from '../../api/terraform/operation-terms.js';
 import type { OperationView } from '../../api/terraform/operation.js';
-import type { OperationNews, WatchTask } from '../../workflows/terraform/contract-activities.js';
+import type { OperationUpdate, WatchTask } from '../../workflows/terraform/contract-activities.js';
 import type { IacServer } from './iac-server.js';
-import { isOver, newsOf } from './operation-news.js';
-import { askServer } from './refusals.js';
+import { isOperationFinished, buildOperationUpdate } from './operation-news.js';
+import { awaitServerResponse } from './refusals.js';
 import { ApplicationFailure } from '@temporalio/common';
 
 /** Interval between heartbeats, and between polls of the operation. */
-const ROUND_MS = 1000;
+const TICK_MS = 1000;
 /** The longest wait of a single request. */
 const MAX_WAIT_S = 10;
 
 /** Called once per second while an operation is in progress. */
-export type Look = (view: OperationView) => Promise<void>;
+export type OperationPoller = (view: OperationView) => Promise<void>;
 
 /**
  * Waits until the operation changes or the wait times out.
@@ -25,23 +25,24 @@ export type Look = (view: OperationView) => Promise<void>;
 export async function watchOperation(
   server: IacServer,
   { run, operation, revision, waitMs }: WatchTask,
-  options: { look: Look; nameOf: (hostId: string) => string },
-): Promise<OperationNews> {
-  refuseForeign(run, operation);
-  const { look, nameOf } = options;
+  options: { poll: OperationPoller; nameOf: (hostId: string) => string },
+): Promise<OperationUpdate> {
+  assertOperationOfRun(run, operation);
+  const { poll, nameOf } = options;
   const context = Context.current();
   const deadline = Date.now() + waitMs;
-  let view = await askServer(server.operation(operation));
+  let view = await awaitServerResponse(server.operation(operation));
   for (;;) {
     context.heartbeat();
     const left = deadline - Date.now();
-    if (view.revision > revision || isOver(view.record) || left <= 0) return newsOf(server, view, nameOf);
+    if (view.revision > revision || isOperationFinished(view.record) || left <= 0)
+      return buildOperationUpdate(server, view, nameOf);
     const wait = Math.min(MAX_WAIT_S, Math.ceil(left / 1000));
-    const asked = askServer(server.operation(operation, { after: view.revision, wait }));
-    view = await meanwhile(asked, async () => {
+    const request = awaitServerResponse(server.operation(operation, { after: view.revision, wait }));
+    view = await tickUntilSettled(request, async () => {
       context.heartbeat();
       context.cancellationSignal.throwIfAborted();
-      await look(view);
+      await poll(view);
     });
   }
 }
@@ -49,7 +50,7 @@ export async function watchOperation(
 /** Runs `work` with the activity's cancellation signal, and heartbeats once per second until it finishes. */
 export async function withHeartbeats<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const context = Context.current();
-  const beat = setInterval(() => context.heartbeat(), ROUND_MS);
+  const beat = setInterval(() => context.heartbeat(), TICK_MS);
   try {
     return await work(context.cancellationSignal);
   } finally {
@@ -58,14 +59,14 @@ export async function withHeartbeats<T>(work: (signal: AbortSignal) => Promise<T
 }
 
 /** Prevents a caller from accessing an operation through another run. */
-export function refuseForeign(run: string, operation: string): void {
+export function assertOperationOfRun(run: string, operation: string): void {
   if (parseOperationId(operation)?.run === run) return;
   throw ApplicationFailure.nonRetryable(`${operation} is not an operation of run ${run}`, 'BadRequest');
 }
 
 /** Calls `work` once per second until the request settles. */
-async function meanwhile<T>(asked: Promise<T>, work: () => Promise<void>): Promise<T> {
-  const answered = asked.then(
+async function tickUntilSettled<T>(request: Promise<T>, work: () => Promise<void>): Promise<T> {
+  const answered = request.then(
     (value) => ({ value }),
     (error: unknown) => ({ error }),
   );
@@ -73,7 +74,7 @@ async function meanwhile<T>(asked: Promise<T>, work: () => Promise<void>): Promi
   try {
     for (;;) {
       await work();
-      const pause = sleep(ROUND_MS, undefined, { signal: stopped.signal }).catch(() => undefined);
+      const pause = sleep(TICK_MS, undefined, { signal: stopped.signal }).catch(() => undefined);
       const answer = await Promise.race([answered, pause]);
       if (answer === undefined) continue;
       if ('error' in answer) throw answer.error;

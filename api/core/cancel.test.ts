@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { cancelAsked } from './cancel.js';
+import { parseCancelAnnotation } from './cancel.js';
 import { ANNOTATIONS } from './group.js';
 
 it.each([
@@ -10,10 +10,10 @@ it.each([
   ['false', undefined],
   ['', undefined],
 ])('the cancel annotation %j requests %s', (value, expected) => {
-  expect(cancelAsked({ [ANNOTATIONS.cancel]: value })).toBe(expected);
+  expect(parseCancelAnnotation({ [ANNOTATIONS.cancel]: value })).toBe(expected);
 });
 
 it('an object without the annotation requests no cancellation', () => {
-  expect(cancelAsked({})).toBeUndefined();
-  expect(cancelAsked(undefined)).toBeUndefined();
+  expect(parseCancelAnnotation({})).toBeUndefined();
+  expect(parseCancelAnnotation(undefined)).toBeUndefined();
 });

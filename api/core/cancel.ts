@@ -5,19 +5,19 @@ import { ANNOTATIONS } from './group.js';
  * terminate a run whose workflow code cannot make progress. `temporalLost`: the Temporal service that hosts the run is
  * permanently gone; if that service is the connected one, this is an ordinary cancel.
  */
-export type CancelAsked = 'cancel' | 'terminate' | 'temporalLost';
+export type CancelKind = 'cancel' | 'terminate' | 'temporalLost';
 
 /** The annotation value for each kind of cancel. */
 export const CANCEL_VALUES = {
   cancel: 'true',
   terminate: 'terminate',
   temporalLost: 'temporal-lost',
-} as const satisfies Record<CancelAsked, string>;
+} as const satisfies Record<CancelKind, string>;
 
 /** Returns the requested kind of cancel, or undefined if the annotation is absent or has an unknown value. */
-export function cancelAsked(
+export function parseCancelAnnotation(
   annotations: Readonly<Record<string, string>> | undefined,
-): CancelAsked | undefined {
+): CancelKind | undefined {
   switch (annotations?.[ANNOTATIONS.cancel]) {
     case CANCEL_VALUES.cancel:
       return 'cancel';

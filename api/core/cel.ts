@@ -14,13 +14,13 @@ const MAX_ADDITIONS = 32;
 const MACROS = new Set(['all', 'exists', 'exists_one', 'filter']);
 
 /** Creates a CEL environment with size limits and no variables. */
-export const boundedEnvironment = (): Environment =>
+export const createCelEnvironment = (): Environment =>
   new Environment({
     limits: { maxAstNodes: 1000, maxDepth: 50, maxListElements: 500, maxMapEntries: 100 },
   });
 
 /** Runs a function under a V8 timeout, which also interrupts loops in the CEL library and its regular expressions. */
-export function bounded<T>(run: () => T): T {
+export function runWithCelTimeout<T>(run: () => T): T {
   return vm.runInNewContext('run()', { run }, { timeout: TIMEOUT_MS }) as T;
 }
 
@@ -30,7 +30,7 @@ export function bounded<T>(run: () => T): T {
  *
  * @param reserved names that a macro's variable must not shadow
  */
-export function whyForbidden(ast: ASTNode, reserved: ReadonlySet<string>): string | undefined {
+export function findForbiddenConstruct(ast: ASTNode, reserved: ReadonlySet<string>): string | undefined {
   let additions = 0;
   for (const node of nodesOf(ast)) {
     if (node.op === '+') additions += 1;
@@ -63,7 +63,7 @@ export function toCel(value: unknown): unknown {
 }
 
 /** Returns a user-facing message for a CEL parse, type-check or evaluation error. */
-export function celReason(error: unknown): string {
+export function describeCelError(error: unknown): string {
   if (error instanceof ParseError || error instanceof EvaluationError || error instanceof CelTypeError) {
     return error.summary;
   }
@@ -81,7 +81,7 @@ export function describeValue(value: unknown): string {
 }
 
 /** Formats a condition for a message, truncated and quoted. */
-export function shownCondition(expression: string): string {
+export function quoteCondition(expression: string): string {
   const text = expression.trim();
   return `condition ${JSON.stringify(text.length > 200 ? `${text.slice(0, 200)}…` : text)}`;
 }

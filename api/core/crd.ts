@@ -3,49 +3,49 @@ import type { KindDescriptor } from './kind-descriptor.js';
 import type { StructuralSchema } from './structural.js';
 
 /** Returns the OpenAPI schema for a kind's CRD. */
-export function kindSchema(row: KindDescriptor): StructuralSchema {
+export function kindSchema(descriptor: KindDescriptor): StructuralSchema {
   return {
     type: 'object',
-    description: row.description,
+    description: descriptor.description,
     required: ['spec'],
     properties: {
       apiVersion: { type: 'string', description: 'API version of the object.' },
       kind: { type: 'string', description: 'Kind of the object.' },
       metadata: { type: 'object' },
-      spec: structuralSchema(row.spec),
-      ...(row.status !== undefined && { status: structuralSchema(row.status) }),
+      spec: structuralSchema(descriptor.spec),
+      ...(descriptor.status !== undefined && { status: structuralSchema(descriptor.status) }),
     },
   };
 }
 
-export function crd(row: KindDescriptor): object {
-  const { plural } = row;
+export function buildCrd(descriptor: KindDescriptor): object {
+  const { plural } = descriptor;
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
-    metadata: { name: `${plural}.${row.group}` },
+    metadata: { name: `${plural}.${descriptor.group}` },
     spec: {
-      group: row.group,
-      scope: row.scope,
+      group: descriptor.group,
+      scope: descriptor.scope,
       names: {
-        kind: row.kind,
-        listKind: `${row.kind}List`,
+        kind: descriptor.kind,
+        listKind: `${descriptor.kind}List`,
         plural,
-        singular: row.kind.toLowerCase(),
-        ...(row.shortName !== undefined && { shortNames: [row.shortName] }),
-        ...(row.foreign === undefined && { categories: ['dr'] }),
+        singular: descriptor.kind.toLowerCase(),
+        ...(descriptor.shortName !== undefined && { shortNames: [descriptor.shortName] }),
+        ...(descriptor.foreign === undefined && { categories: ['dr'] }),
       },
       versions: [
         {
-          name: row.version,
+          name: descriptor.version,
           served: true,
           storage: true,
-          ...(row.status !== undefined && { subresources: { status: {} } }),
-          additionalPrinterColumns: row.columns,
-          ...(row.selectable.length > 0 && {
-            selectableFields: row.selectable.map((jsonPath) => ({ jsonPath })),
+          ...(descriptor.status !== undefined && { subresources: { status: {} } }),
+          additionalPrinterColumns: descriptor.columns,
+          ...(descriptor.selectable.length > 0 && {
+            selectableFields: descriptor.selectable.map((jsonPath) => ({ jsonPath })),
           }),
-          schema: { openAPIV3Schema: kindSchema(row) },
+          schema: { openAPIV3Schema: kindSchema(descriptor) },
         },
       ],
     },

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { DR_KINDS } from '../plan/kinds.js';
-import { definitionGaps, lacksOfStatus } from './definition-gap.js';
+import { diffCrds, missingStatusFields } from './definition-gap.js';
 
 interface Definition {
   spec: {
@@ -14,7 +14,7 @@ interface Definition {
 }
 
 /** Returns the schemas of the CRDs in `deploy/crds`, as an API server publishes them. */
-function published(): Record<string, Record<string, unknown>> {
+function publishedSchemas(): Record<string, Record<string, unknown>> {
   const folder = 'deploy/crds';
   return Object.fromEntries(
     readdirSync(folder)
@@ -30,35 +30,35 @@ function published(): Record<string, Record<string, unknown>> {
 }
 
 /** Returns the subschema at a path of field names. */
-function at(schema: unknown, ...path: string[]): Record<string, unknown> {
+function schemaAt(schema: unknown, ...path: string[]): Record<string, unknown> {
   return path.reduce<Record<string, unknown>>(
     (node, name) => (node.properties as Record<string, Record<string, unknown>>)[name] ?? {},
     schema as Record<string, unknown>,
   );
 }
 const fieldsAt = (schema: unknown, ...path: string[]): Record<string, unknown> =>
-  at(schema, ...path).properties as Record<string, unknown>;
+  schemaAt(schema, ...path).properties as Record<string, unknown>;
 const gapOf = (kind: string, schemas: Record<string, unknown>) =>
-  definitionGaps(DR_KINDS, schemas).find((gap) => gap.kind === kind);
+  diffCrds(DR_KINDS, schemas).find((gap) => gap.kind === kind);
 
 describe('installed CRDs', () => {
   it('match this release when they come from deploy/crds', () => {
-    expect(definitionGaps(DR_KINDS, published())).toEqual(
+    expect(diffCrds(DR_KINDS, publishedSchemas())).toEqual(
       DR_KINDS.map(({ kind }) => ({ kind, state: 'same', lacks: [], beyond: [] })),
     );
   });
 
   it('are older when they lack a field, a field of a list item or an enum value', () => {
-    const schemas = published();
+    const schemas = publishedSchemas();
     const execution = schemas.DRPlanExecution;
     delete fieldsAt(execution, 'status', 'temporal').sealKey;
     delete fieldsAt(execution, 'spec').requestedAt;
     delete (
-      (at(execution, 'status', 'stageStatuses').items as { properties: object }).properties as {
+      (schemaAt(execution, 'status', 'stageStatuses').items as { properties: object }).properties as {
         phase?: unknown;
       }
     ).phase;
-    const operation = at(execution, 'spec', 'operationType');
+    const operation = schemaAt(execution, 'spec', 'operationType');
     operation.enum = (operation.enum as string[]).filter((value) => value !== 'Revert');
     const gap = gapOf('DRPlanExecution', schemas);
     expect(gap).toMatchObject({ state: 'older', beyond: [] });
@@ -68,11 +68,14 @@ describe('installed CRDs', () => {
       'status.stageStatuses[].phase',
       'status.temporal.sealKey',
     ]);
-    expect(gap && lacksOfStatus(gap)).toEqual(['status.stageStatuses[].phase', 'status.temporal.sealKey']);
+    expect(gap && missingStatusFields(gap)).toEqual([
+      'status.stageStatuses[].phase',
+      'status.temporal.sealKey',
+    ]);
   });
 
   it('are newer when they have extra fields, and neither older nor newer when they also lack some', () => {
-    const schemas = published();
+    const schemas = publishedSchemas();
     fieldsAt(schemas.DRPlan, 'spec').colour = { type: 'string' };
     expect(gapOf('DRPlan', schemas)).toEqual({
       kind: 'DRPlan',
@@ -85,7 +88,7 @@ describe('installed CRDs', () => {
   });
 
   it('are reported by the root of a missing subtree, or as missing altogether', () => {
-    const schemas = published();
+    const schemas = publishedSchemas();
     delete fieldsAt(schemas.DRPlan).status;
     expect(gapOf('DRPlan', schemas)).toMatchObject({ state: 'older', lacks: ['status'] });
     delete schemas.DRPlan;

@@ -7,7 +7,7 @@ import { isObject } from './json.js';
 import type { KindDescriptor } from './kind-descriptor.js';
 
 /** The difference between a kind's installed CRD and the CRD of this release. */
-export interface DefinitionGap {
+export interface CrdDifference {
   kind: string;
   state: 'same' | 'older' | 'newer' | 'other' | 'missing';
   /** Field paths, and enum values as `path=value`, that this release has and the installed CRD lacks. */
@@ -18,20 +18,20 @@ export interface DefinitionGap {
 
 type Node = Record<string, unknown>;
 
-const OPEN = 'x-kubernetes-preserve-unknown-fields';
+const PRESERVE_UNKNOWN_FIELDS = 'x-kubernetes-preserve-unknown-fields';
 
 /**
  * Compares each kind with the schema that the cluster serves.
  *
  * @param schemas `components.schemas` of the cluster's OpenAPI v3 document for that group and version
  */
-export function definitionGaps(
+export function diffCrds(
   kinds: readonly KindDescriptor[],
   schemas: Record<string, unknown>,
-): DefinitionGap[] {
+): CrdDifference[] {
   return kinds.map((descriptor) => {
     const { kind, spec, status } = descriptor;
-    const live = schemaOf(descriptor, schemas);
+    const live = findSchema(descriptor, schemas);
     if (live === undefined) return { kind, state: 'missing', lacks: [], beyond: [] };
     const own = {
       properties: {
@@ -39,11 +39,11 @@ export function definitionGaps(
         ...(status !== undefined && { status: z.toJSONSchema(status, { io: 'input' }) }),
       },
     };
-    const parts = partsOf(live);
+    const parts = propertiesOf(live);
     const theirs = { properties: { spec: parts.spec, status: parts.status } };
-    const lacks = beyondOf(own, theirs, '');
-    const beyond = beyondOf(theirs, own, '');
-    return { kind, state: stateOf(lacks, beyond), lacks, beyond };
+    const lacks = findExtraPaths(own, theirs, '');
+    const beyond = findExtraPaths(theirs, own, '');
+    return { kind, state: classifyDifference(lacks, beyond), lacks, beyond };
   });
 }
 
@@ -51,15 +51,15 @@ export function definitionGaps(
  * Returns the missing status fields. Drover writes these itself, and without them status would lose data that a revert
  * needs.
  */
-export const lacksOfStatus = ({ lacks }: DefinitionGap): string[] =>
+export const missingStatusFields = ({ lacks }: CrdDifference): string[] =>
   lacks.filter((path) => path === 'status' || path.startsWith('status.'));
 
-function stateOf(lacks: readonly string[], beyond: readonly string[]): DefinitionGap['state'] {
+function classifyDifference(lacks: readonly string[], beyond: readonly string[]): CrdDifference['state'] {
   if (lacks.length === 0) return beyond.length === 0 ? 'same' : 'newer';
   return beyond.length === 0 ? 'older' : 'other';
 }
 
-function schemaOf(
+function findSchema(
   { group, version, kind }: KindDescriptor,
   schemas: Record<string, unknown>,
 ): Node | undefined {
@@ -74,28 +74,28 @@ function schemaOf(
 }
 
 /** Lists what one schema allows and the other does not. The children of a missing field are not listed. */
-function beyondOf(one: unknown, other: unknown, path: string): string[] {
+function findExtraPaths(one: unknown, other: unknown, path: string): string[] {
   if (!isObject(one)) return [];
   if (!isObject(other)) return [path];
-  if (one[OPEN] === true || other[OPEN] === true) return [];
-  const fields = partsOf(other);
+  if (one[PRESERVE_UNKNOWN_FIELDS] === true || other[PRESERVE_UNKNOWN_FIELDS] === true) return [];
+  const fields = propertiesOf(other);
   return [
-    ...valuesOf(one)
-      .filter((value) => isEnumeration(other) && !valuesOf(other).includes(value))
+    ...enumValuesOf(one)
+      .filter((value) => isEnumeration(other) && !enumValuesOf(other).includes(value))
       .map((value) => `${path}=${String(value)}`),
-    ...Object.entries(partsOf(one)).flatMap(([name, inner]) =>
-      beyondOf(inner, fields[name], path === '' ? name : `${path}.${name}`),
+    ...Object.entries(propertiesOf(one)).flatMap(([name, inner]) =>
+      findExtraPaths(inner, fields[name], path === '' ? name : `${path}.${name}`),
     ),
-    ...beyondOf(one.items, one.items === undefined ? {} : other.items, `${path}[]`),
-    ...beyondOf(mapValues(one), mapValues(other) ?? {}, `${path}{}`),
+    ...findExtraPaths(one.items, one.items === undefined ? {} : other.items, `${path}[]`),
+    ...findExtraPaths(mapValues(one), mapValues(other) ?? {}, `${path}{}`),
   ];
 }
 
-const partsOf = ({ properties }: Node): Node => (isObject(properties) ? properties : {});
+const propertiesOf = ({ properties }: Node): Node => (isObject(properties) ? properties : {});
 
 /** Returns the schema of a map's values. */
 const mapValues = ({ properties, additionalProperties }: Node): unknown =>
   properties === undefined ? additionalProperties : undefined;
 
 const isEnumeration = (node: Node): boolean => Array.isArray(node.enum);
-const valuesOf = (node: Node): unknown[] => (isEnumeration(node) ? (node.enum as unknown[]) : []);
+const enumValuesOf = (node: Node): unknown[] => (isEnumeration(node) ? (node.enum as unknown[]) : []);

@@ -23,7 +23,7 @@ interface Metadata {
 const MAX_EPOCH = 2 ** 31;
 
 /** Parses the annotation. Returns undefined if it is missing, malformed or copied from another object. */
-export function annotatedEpoch({ uid = '', annotations }: Metadata): AnnotatedEpoch | undefined {
+export function parseEpochAnnotation({ uid = '', annotations }: Metadata): AnnotatedEpoch | undefined {
   const value = parseJson(annotations?.[ANNOTATIONS.workflow] ?? '');
   if (!isObject(value)) return undefined;
   const { epoch, workflowId, firstRunId, namespaceId, clusterId } = value;

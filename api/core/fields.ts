@@ -22,7 +22,7 @@ export const warning = (path: string, reason: string, message: string): Problem 
 });
 
 /** Appends a key or an index to a field path. */
-export function member(path: string, key: PropertyKey): string {
+export function childPath(path: string, key: PropertyKey): string {
   if (typeof key === 'number') return `${path}[${key}]`;
   const name = String(key);
   if (!/^[\w-]+$/.test(name)) return `${path}[${JSON.stringify(name)}]`;
@@ -30,7 +30,7 @@ export function member(path: string, key: PropertyKey): string {
 }
 
 /** Formats a value for a message, as truncated JSON or a short description. */
-export function show(value: unknown): string {
+export function formatFieldValue(value: unknown): string {
   if (value === undefined) return 'nothing';
   if (Array.isArray(value)) return `a list of ${value.length}`;
   if (isObject(value)) return 'an object';
@@ -42,7 +42,7 @@ export function show(value: unknown): string {
  * Rejects a value with more than 64 levels or 200,000 values (reason `TooComplex`) before other checks traverse it. It
  * is iterative because its purpose is to prevent stack overflows.
  */
-export function checkBounds(value: unknown, path: string): Problem[] {
+export function checkComplexity(value: unknown, path: string): Problem[] {
   let nodes = 0;
   let level: unknown[] = [value];
   for (let depth = 0; level.length > 0; depth += 1) {
@@ -63,12 +63,12 @@ export type Parsed<T> = { ok: true; value: T } | { ok: false; problems: Problem[
 
 /** Validates a value against its schema. Problems have reason `InvalidField`. */
 export function readField<T>(schema: z.ZodType<T>, value: unknown, path: string): Parsed<T> {
-  const bounds = checkBounds(value, path);
+  const bounds = checkComplexity(value, path);
   if (bounds.length > 0) return { ok: false, problems: bounds };
   const result = schema.safeParse(value, { reportInput: true });
   if (result.success) return { ok: true, value: result.data };
   const problems = result.error.issues.slice(0, MAX_PROBLEMS).map((issue) => {
-    const where = issue.path.reduce<string>(member, path);
+    const where = issue.path.reduce<string>(childPath, path);
     return error(where, 'InvalidField', describeIssue(issue, where));
   });
   return { ok: false, problems };
@@ -79,31 +79,33 @@ export function readSpec<T>(schema: z.ZodType<T>, object: unknown, kind: string)
   if (!isObject(object)) {
     return {
       ok: false,
-      problems: [error('', 'InvalidField', `is ${show(object)}; must be an object of kind ${kind}`)],
+      problems: [
+        error('', 'InvalidField', `is ${formatFieldValue(object)}; must be an object of kind ${kind}`),
+      ],
     };
   }
   return readField(schema, object.spec, 'spec');
 }
 
 function describeIssue(issue: z.core.$ZodIssue, path: string): string {
-  const found = show(issue.input);
+  const found = formatFieldValue(issue.input);
   switch (issue.code) {
     case 'invalid_type':
       return issue.input === undefined
-        ? `is missing; must be ${article(issue.expected)}`
-        : `is ${found}; must be ${article(issue.expected)}`;
+        ? `is missing; must be ${describeType(issue.expected)}`
+        : `is ${found}; must be ${describeType(issue.expected)}`;
     case 'invalid_value':
       return `is ${found}; must be one of ${issue.values.map(String).join(', ')}`;
     case 'invalid_format':
       return issue.format === 'regex'
-        ? `is ${found}; ${wordsOf(issue) ?? `must match ${issue.pattern}`}`
+        ? `is ${found}; ${customMessageOf(issue) ?? `must match ${issue.pattern}`}`
         : `is ${found}; must be a ${issue.format}`;
     case 'too_small':
       return sizeMessage(issue, issue.origin, 'at least', issue.minimum);
     case 'too_big':
       return sizeMessage(issue, issue.origin, 'at most', issue.maximum);
     case 'invalid_union':
-      return `is ${found}; ${wordsOf(issue) ?? 'does not match any allowed form'}`;
+      return `is ${found}; ${customMessageOf(issue) ?? 'does not match any allowed form'}`;
     case 'not_multiple_of':
     case 'unrecognized_keys':
     case 'invalid_key':
@@ -114,7 +116,7 @@ function describeIssue(issue: z.core.$ZodIssue, path: string): string {
 }
 
 /** Returns the schema's custom message, if it has one. Zod's default messages all start with "Invalid ". */
-const wordsOf = ({ message }: z.core.$ZodIssue): string | undefined =>
+const customMessageOf = ({ message }: z.core.$ZodIssue): string | undefined =>
   message.startsWith('Invalid ') ? undefined : message;
 
 function sizeMessage(issue: z.core.$ZodIssue, origin: string, bound: string, limit: number | bigint): string {
@@ -127,10 +129,10 @@ function sizeMessage(issue: z.core.$ZodIssue, origin: string, bound: string, lim
   if (origin === 'string' && typeof input === 'string') {
     return input === '' ? 'must not be empty' : `has ${input.length} characters; must have ${bound} ${limit}`;
   }
-  return `is ${show(input)}; must be ${bound} ${limit}`;
+  return `is ${formatFieldValue(input)}; must be ${bound} ${limit}`;
 }
 
-const ARTICLES: Record<string, string> = {
+const TYPE_NAMES: Record<string, string> = {
   string: 'a string',
   int: 'an integer',
   number: 'a number',
@@ -140,4 +142,4 @@ const ARTICLES: Record<string, string> = {
   record: 'a map of strings',
 };
 
-const article = (type: string): string => ARTICLES[type] ?? type;
+const describeType = (type: string): string => TYPE_NAMES[type] ?? type;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { checkGraph, dependencies, isGraph, layers } from './graph.js';
+import { checkGraph, resolveDependencies, isGraph, computeGraphLayers } from './graph.js';
 
 /** An acyclic graph, with its nodes in random order. */
 const acyclic = fc.array(fc.array(fc.nat(), { maxLength: 4 }), { minLength: 1, maxLength: 30 }).chain((raw) =>
@@ -68,10 +68,12 @@ describe('order', () => {
   it('puts every node in exactly one layer, after its dependencies', () => {
     fc.assert(
       fc.property(acyclic, (nodes) => {
-        const level = new Map(layers(nodes).flatMap((layer, depth) => layer.map((index) => [index, depth])));
+        const level = new Map(
+          computeGraphLayers(nodes).flatMap((layer, depth) => layer.map((index) => [index, depth])),
+        );
         expect(level.size).toBe(nodes.length);
         if (!isGraph(nodes)) return;
-        dependencies(nodes).forEach((needs, index) => {
+        resolveDependencies(nodes).forEach((needs, index) => {
           for (const need of needs) expect(level.get(need)).toBeLessThan(level.get(index) ?? -1);
         });
       }),

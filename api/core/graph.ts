@@ -4,7 +4,7 @@ export interface GraphNode {
   dependsOn?: readonly string[] | undefined;
 }
 
-export type GraphFault =
+export type GraphProblem =
   | { kind: 'unknown'; index: number; dependency: number; name: string }
   | { kind: 'self'; index: number; dependency: number }
   /** The names along the cycle, with the first repeated at the end. */
@@ -18,7 +18,7 @@ export const isGraph = (nodes: readonly GraphNode[]): boolean =>
  * Returns the indexes that each node depends on. Names are unique in a validated list. Unknown names are omitted,
  * because {@link checkGraph} reports them.
  */
-export function dependencies(nodes: readonly GraphNode[]): number[][] {
+export function resolveDependencies(nodes: readonly GraphNode[]): number[][] {
   const position = new Map(nodes.map((node, index) => [node.name, index]));
   return nodes.map((node) =>
     [...new Set(node.dependsOn ?? [])].flatMap((name) => {
@@ -29,23 +29,25 @@ export function dependencies(nodes: readonly GraphNode[]): number[][] {
 }
 
 /** Finds unknown dependencies, nodes that depend on themselves and at most one cycle. */
-export function checkGraph(nodes: readonly GraphNode[]): GraphFault[] {
+export function checkGraph(nodes: readonly GraphNode[]): GraphProblem[] {
   const known = new Set(nodes.map((node) => node.name));
-  const faults: GraphFault[] = [];
+  const problems: GraphProblem[] = [];
   nodes.forEach((node, index) => {
     (node.dependsOn ?? []).forEach((name, dependency) => {
-      if (name === node.name) faults.push({ kind: 'self', index, dependency });
-      else if (!known.has(name)) faults.push({ kind: 'unknown', index, dependency, name });
+      if (name === node.name) problems.push({ kind: 'self', index, dependency });
+      else if (!known.has(name)) problems.push({ kind: 'unknown', index, dependency, name });
     });
   });
   const cycle = findCycle(nodes);
-  if (cycle !== undefined) faults.push({ kind: 'cycle', path: cycle });
-  return faults;
+  if (cycle !== undefined) problems.push({ kind: 'cycle', path: cycle });
+  return problems;
 }
 
 /** Finds one cycle of two or more nodes. It is iterative so that a chain of 2,000 nodes cannot overflow the stack. */
 function findCycle(nodes: readonly GraphNode[]): string[] | undefined {
-  const edges = dependencies(nodes).map((targets, index) => targets.filter((target) => target !== index));
+  const edges = resolveDependencies(nodes).map((targets, index) =>
+    targets.filter((target) => target !== index),
+  );
   const state = new Array<'new' | 'open' | 'done'>(nodes.length).fill('new');
   for (let root = 0; root < nodes.length; root += 1) {
     if (state[root] !== 'new') continue;
@@ -72,9 +74,9 @@ function findCycle(nodes: readonly GraphNode[]): string[] | undefined {
 }
 
 /** Groups nodes into layers that could run concurrently. `describe` shows them next to the actual order. */
-export function layers(nodes: readonly GraphNode[]): number[][] {
+export function computeGraphLayers(nodes: readonly GraphNode[]): number[][] {
   if (!isGraph(nodes)) return nodes.map((_, index) => [index]);
-  const edges = dependencies(nodes);
+  const edges = resolveDependencies(nodes);
   const depth = new Array<number>(nodes.length).fill(0);
   // Depth is capped at the number of nodes, so a cycle cannot loop forever.
   for (let round = 0; round < nodes.length; round += 1) {

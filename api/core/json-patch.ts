@@ -14,7 +14,7 @@ export function mergePatch(target: unknown, patch: unknown): unknown {
 }
 
 /** An operation's index and the path that it refers to. */
-export interface PatchPlace {
+export interface PatchLocation {
   operation: number;
   path: string;
 }
@@ -24,24 +24,25 @@ export interface PatchPlace {
  * exist. On failure: the operation that failed and the document at that point. Clusternet v0.18 skips the whole patch
  * after `missing`, and deploys nothing at all after `test` or `index`.
  */
-export type Patched =
-  | { ok: true; document: unknown; added: PatchPlace[] }
-  | ({ ok: false; why: 'missing' | 'test' | 'index'; document: unknown } & PatchPlace);
+export type JsonPatchResult =
+  | { ok: true; document: unknown; added: PatchLocation[] }
+  | ({ ok: false; why: 'missing' | 'test' | 'index'; document: unknown } & PatchLocation);
 
 type Outcome = 'done' | 'added' | 'missing' | 'test' | 'index';
 
 /** Applies operations in order to a copy. Invalid operations are skipped, because validation reports them. */
-export function applyJsonPatch(document: unknown, operations: readonly unknown[]): Patched {
+export function applyJsonPatch(document: unknown, operations: readonly unknown[]): JsonPatchResult {
   const holder = { root: structuredClone(document) };
-  const added: PatchPlace[] = [];
+  const added: PatchLocation[] = [];
   for (const [index, operation] of operations.entries()) {
     if (!isObject(operation) || typeof operation.path !== 'string') continue;
     const { path, from } = operation;
     const outcome = applyOperation(holder, operation, path);
-    const fromThere = outcome === 'missing' && typeof from === 'string' && find(holder, from) === undefined;
-    const place = { operation: index, path: fromThere ? from : path };
-    if (outcome === 'added') added.push(place);
-    else if (outcome !== 'done') return { ok: false, why: outcome, document: holder.root, ...place };
+    const isSourceMissing =
+      outcome === 'missing' && typeof from === 'string' && find(holder, from) === undefined;
+    const location = { operation: index, path: isSourceMissing ? from : path };
+    if (outcome === 'added') added.push(location);
+    else if (outcome !== 'done') return { ok: false, why: outcome, document: holder.root, ...location };
   }
   return { ok: true, document: holder.root, added };
 }
@@ -50,7 +51,7 @@ function applyOperation(holder: Holder, operation: Record<string, unknown>, path
   const { op, value } = operation;
   switch (op) {
     case 'test':
-      if (walk(holder, namesOf(path).slice(0, -1)) === undefined) return 'missing';
+      if (walk(holder, splitPointer(path).slice(0, -1)) === undefined) return 'missing';
       return isDeepStrictEqual(find(holder, path), value) ? 'done' : 'test';
     case 'add':
     case 'replace':
@@ -75,7 +76,7 @@ interface Holder {
 }
 
 /** Splits a JSON pointer into keys, starting with the holder's `root`. */
-const namesOf = (path: string): string[] => [
+const splitPointer = (path: string): string[] => [
   'root',
   ...path
     .split('/')
@@ -93,7 +94,7 @@ function walk(from: unknown, names: readonly string[]): unknown {
 }
 
 /** Returns the longest prefix of a path that exists in a document, and the value there. */
-export function nearest(document: unknown, path: string): { path: string; value: unknown } {
+export function findNearestValue(document: unknown, path: string): { path: string; value: unknown } {
   const names = path.split('/').slice(1);
   for (let length = names.length; length > 0; length -= 1) {
     const reached = `/${names.slice(0, length).join('/')}`;
@@ -103,10 +104,10 @@ export function nearest(document: unknown, path: string): { path: string; value:
   return { path: '', value: document };
 }
 
-const find = (holder: Holder, path: string): unknown => walk(holder, namesOf(path));
+const find = (holder: Holder, path: string): unknown => walk(holder, splitPointer(path));
 
 function set(holder: Holder, path: string, value: unknown, how: 'add' | 'replace'): Outcome {
-  const names = namesOf(path);
+  const names = splitPointer(path);
   const last = names.pop() ?? '';
   const parent = walk(holder, names);
   if (Array.isArray(parent)) {
@@ -122,7 +123,7 @@ function set(holder: Holder, path: string, value: unknown, how: 'add' | 'replace
 }
 
 function unset(holder: Holder, path: string): Outcome {
-  const names = namesOf(path);
+  const names = splitPointer(path);
   const last = names.pop() ?? '';
   const parent = walk(holder, names);
   if (Array.isArray(parent)) {

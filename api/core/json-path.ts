@@ -34,13 +34,13 @@ export function readJsonPath(text: string): JsonPath {
         problem: `cannot be parsed at ${JSON.stringify(path.slice(at, at + 40))}; use .field, ['field'], [0], [*] or [?(@.field=="value")]`,
       };
     }
-    steps.push(stepOf(match));
+    steps.push(parseStep(match));
     at = STEP.lastIndex;
   }
   return steps.length === 0 ? { ok: false, problem: 'does not select a field' } : { ok: true, steps };
 }
 
-function stepOf(match: RegExpExecArray): Step {
+function parseStep(match: RegExpExecArray): Step {
   const [all, field, single, double, index, filterPath, operator, ...values] = match;
   const name = field ?? single ?? double;
   if (name !== undefined) return { kind: 'field', name };
@@ -56,10 +56,10 @@ function stepOf(match: RegExpExecArray): Step {
 
 /** Returns all values that a path selects, in order. */
 export function findByPath(steps: readonly Step[], value: unknown): unknown[] {
-  return steps.reduce<unknown[]>((found, step) => found.flatMap((item) => follow(step, item)), [value]);
+  return steps.reduce<unknown[]>((found, step) => found.flatMap((item) => applyStep(step, item)), [value]);
 }
 
-function follow(step: Step, value: unknown): unknown[] {
+function applyStep(step: Step, value: unknown): unknown[] {
   switch (step.kind) {
     case 'field':
       return isObject(value) && Object.hasOwn(value, step.name) ? [value[step.name]] : [];
@@ -73,11 +73,11 @@ function follow(step: Step, value: unknown): unknown[] {
           step.path.map((name) => ({ kind: 'field', name })),
           item,
         );
-        return (textOf(own) === step.value) === step.equal;
+        return (toComparableText(own) === step.value) === step.equal;
       });
   }
 }
 
 /** Converts a value for comparison: strings stay unchanged, and everything else becomes JSON. */
-export const textOf = (value: unknown): string =>
+export const toComparableText = (value: unknown): string =>
   typeof value === 'string' ? value : (JSON.stringify(value) ?? '');

@@ -14,16 +14,16 @@ export function parseJson(text: string): unknown {
   }
 }
 
-function sorted(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(sorted);
+function sortKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(sortKeys);
   if (!isObject(value)) return value;
   // Use a null prototype so that a key named __proto__ is ordinary data.
   const copy = Object.create(null) as Record<string, unknown>;
-  for (const key of Object.keys(value).sort()) copy[key] = sorted(value[key]);
+  for (const key of Object.keys(value).sort()) copy[key] = sortKeys(value[key]);
   return copy;
 }
 
 /** Serializes JSON with sorted keys and no whitespace, so that equal content gives equal text. */
 export function canonicalJson(value: unknown): string {
-  return JSON.stringify(sorted(value));
+  return JSON.stringify(sortKeys(value));
 }

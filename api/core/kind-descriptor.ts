@@ -87,5 +87,5 @@ export interface KindDescriptor extends KindName {
 }
 
 /** Whether a CLI argument refers to a kind by its noun, kind, resource name or short name. */
-export const isCalled = (kind: KindName, word: string): boolean =>
+export const matchesKindName = (kind: KindName, word: string): boolean =>
   [kind.word, kind.words, kind.kind.toLowerCase(), kind.plural, kind.shortName].includes(word.toLowerCase());

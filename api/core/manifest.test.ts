@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest';
-import { objectsIn } from './manifest.js';
+import { flattenManifests } from './manifest.js';
 
 it('expands a List into its items, including nested lists', () => {
   const one = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } };
   const list = { apiVersion: 'v1', kind: 'List', items: [one, { ...one, kind: 'Secret' }] };
-  expect(objectsIn([one, list])).toEqual([one, one, { ...one, kind: 'Secret' }]);
-  expect(objectsIn([{ ...list, items: [list, one] }])).toHaveLength(3);
+  expect(flattenManifests([one, list])).toEqual([one, one, { ...one, kind: 'Secret' }]);
+  expect(flattenManifests([{ ...list, items: [list, one] }])).toHaveLength(3);
 });
 
 it("gives the items of a typed list the list's kind by default", () => {
   const items = [{ metadata: { name: 'a' } }, { kind: 'Other', metadata: { name: 'b' } }];
-  expect(objectsIn([{ apiVersion: 'v1', kind: 'ConfigMapList', items }])).toEqual([
+  expect(flattenManifests([{ apiVersion: 'v1', kind: 'ConfigMapList', items }])).toEqual([
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } },
     { apiVersion: 'v1', kind: 'Other', metadata: { name: 'b' } },
   ]);
@@ -18,5 +18,5 @@ it("gives the items of a typed list the list's kind by default", () => {
 
 it('leaves documents that are not object lists unchanged', () => {
   const documents = [{ kind: 'AllowList', spec: {} }, null, 'text', { kind: 5, items: [] }];
-  expect(objectsIn(documents)).toEqual(documents);
+  expect(flattenManifests(documents)).toEqual(documents);
 });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { describeLosses, lostItems, namedLists } from './named-lists.js';
+import { describeLosses, findLostItems, findNamedLists } from './named-lists.js';
 
 const pod = (containers: unknown[]) => ({ spec: { template: { spec: { containers } } } });
 
@@ -8,11 +8,11 @@ it('finds the lists of named items in a patch, but not lists nested in them', ()
     ...pod([{ name: 'web', env: [{ name: 'A', value: '1' }] }]),
     metadata: { finalizers: ['a'], ownerReferences: [{ name: 'o' }] },
   };
-  expect(namedLists(patch)).toEqual([
+  expect(findNamedLists(patch)).toEqual([
     { path: 'spec.template.spec.containers', names: ['web'] },
     { path: 'metadata.ownerReferences', names: ['o'] },
   ]);
-  expect(namedLists({ spec: { list: [{ name: 'a' }, { value: 1 }], empty: [] } })).toEqual([]);
+  expect(findNamedLists({ spec: { list: [{ name: 'a' }, { value: 1 }], empty: [] } })).toEqual([]);
 });
 
 it('reports the lost items, and the lost fields of the remaining items', () => {
@@ -25,7 +25,7 @@ it('reports the lost items, and the lost fields of the remaining items', () => {
     { name: 'kept', image: 'd' },
     { name: 'web', image: 'b', env: [{ name: 'B' }] },
   ]);
-  const lost = lostItems(after, before, after);
+  const lost = findLostItems(after, before, after);
   expect(lost).toEqual([
     {
       path: 'spec.template.spec.containers',
@@ -36,6 +36,6 @@ it('reports the lost items, and the lost fields of the remaining items', () => {
   expect(describeLosses(lost)).toBe(
     'spec.template.spec.containers: item "sidecar"; fields of "web": ports, env[A]',
   );
-  expect(lostItems({ spec: { other: [] } }, before, {})).toEqual([]);
-  expect(lostItems(pod([]), before, pod([]))).toMatchObject([{ items: ['web', 'sidecar', 'kept'] }]);
+  expect(findLostItems({ spec: { other: [] } }, before, {})).toEqual([]);
+  expect(findLostItems(pod([]), before, pod([]))).toMatchObject([{ items: ['web', 'sidecar', 'kept'] }]);
 });

@@ -2,7 +2,7 @@
 import { isObject } from './json.js';
 
 /** Whether a value is a non-empty list in which every item has a name. */
-export const hasNames = (value: unknown): value is Record<string, unknown>[] =>
+export const isNamedList = (value: unknown): value is Record<string, unknown>[] =>
   Array.isArray(value) && value.length > 0 && value.every(isNamed);
 
 const isNamed = (item: unknown): boolean =>
@@ -16,10 +16,10 @@ export interface ReplacedList {
 }
 
 /** Finds the outermost lists of named items in a JSON merge patch. */
-export function namedLists(patch: unknown, path = ''): ReplacedList[] {
-  if (hasNames(patch)) return [{ path, names: patch.map(({ name }) => String(name)) }];
+export function findNamedLists(patch: unknown, path = ''): ReplacedList[] {
+  if (isNamedList(patch)) return [{ path, names: patch.map(({ name }) => String(name)) }];
   if (!isObject(patch)) return [];
-  return Object.entries(patch).flatMap(([key, value]) => namedLists(value, memberPath(path, key)));
+  return Object.entries(patch).flatMap(([key, value]) => findNamedLists(value, memberPath(path, key)));
 }
 
 export interface LostItems {
@@ -35,19 +35,19 @@ export interface LostItems {
  *
  * @param patch only the lists that this patch writes are checked
  */
-export function lostItems(patch: unknown, before: unknown, after: unknown, path = ''): LostItems[] {
+export function findLostItems(patch: unknown, before: unknown, after: unknown, path = ''): LostItems[] {
   if (Array.isArray(patch)) {
-    const lost = hasNames(before) ? lossOf(before, after, path) : undefined;
+    const lost = isNamedList(before) ? diffNamedList(before, after, path) : undefined;
     return lost === undefined ? [] : [lost];
   }
   if (!isObject(patch) || !isObject(before)) return [];
   const now = isObject(after) ? after : {};
   return Object.entries(patch).flatMap(([key, value]) =>
-    lostItems(value, before[key], now[key], memberPath(path, key)),
+    findLostItems(value, before[key], now[key], memberPath(path, key)),
   );
 }
 
-function lossOf(
+function diffNamedList(
   before: readonly Record<string, unknown>[],
   after: unknown,
   path: string,
@@ -60,15 +60,15 @@ function lossOf(
   );
   const items = before.filter(({ name }) => !left.has(name)).map(({ name }) => String(name));
   const fields = before.flatMap((item) => {
-    const gone = left.has(item.name) ? lostFields(item, left.get(item.name), '') : [];
+    const gone = left.has(item.name) ? findLostFields(item, left.get(item.name), '') : [];
     return gone.length === 0 ? [] : [{ item: String(item.name), fields: gone }];
   });
   return items.length + fields.length === 0 ? undefined : { path, items, fields };
 }
 
 /** Returns the fields of `before` that `after` lacks. A changed value does not count as lost. */
-function lostFields(before: unknown, after: unknown, path: string): string[] {
-  if (hasNames(before)) {
+function findLostFields(before: unknown, after: unknown, path: string): string[] {
+  if (isNamedList(before)) {
     const left = new Map(
       (Array.isArray(after) ? (after as unknown[]) : []).map((item) => [
         isObject(item) ? item.name : undefined,
@@ -77,14 +77,14 @@ function lostFields(before: unknown, after: unknown, path: string): string[] {
     );
     return before.flatMap((item) => {
       const where = `${path}[${String(item.name)}]`;
-      return left.has(item.name) ? lostFields(item, left.get(item.name), where) : [where];
+      return left.has(item.name) ? findLostFields(item, left.get(item.name), where) : [where];
     });
   }
   if (!isObject(before)) return [];
   const now = isObject(after) ? after : {};
   return Object.entries(before).flatMap(([key, value]) => {
     const where = memberPath(path, key);
-    return Object.hasOwn(now, key) ? lostFields(value, now[key], where) : [where];
+    return Object.hasOwn(now, key) ? findLostFields(value, now[key], where) : [where];
   });
 }
 
@@ -97,20 +97,20 @@ export function describeLosses(losses: readonly LostItems[]): string {
       const parts = [
         items.length === 0
           ? undefined
-          : `${items.length === 1 ? 'item' : 'items'} ${listed(items.map((name) => JSON.stringify(name)))}`,
+          : `${items.length === 1 ? 'item' : 'items'} ${formatNames(items.map((name) => JSON.stringify(name)))}`,
         ...fields
           .slice(0, MAX_LISTED)
-          .map((one) => `fields of ${JSON.stringify(one.item)}: ${listed(one.fields)}`),
+          .map((one) => `fields of ${JSON.stringify(one.item)}: ${formatNames(one.fields)}`),
       ];
       return `${path}: ${parts.filter((part) => part !== undefined).join('; ')}`;
     })
     .join(', ');
 }
 
-export const KEEP_THE_REST =
+export const KEEP_OMITTED_ITEMS_HINT =
   'to keep omitted items, use patchType: strategic (built-in kinds only) or operation Apply';
 
-function listed(names: readonly string[]): string {
+function formatNames(names: readonly string[]): string {
   const more = names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : '';
   return `${names.slice(0, MAX_LISTED).join(', ')}${more}`;
 }

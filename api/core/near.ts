@@ -2,7 +2,7 @@
  * Returns up to `limit` candidates that resemble a name, best first: those that contain it or are contained in it, and
  * those within a few typos of it.
  */
-export function nearNames(name: string, candidates: readonly string[], limit = 3): string[] {
+export function findSimilarNames(name: string, candidates: readonly string[], limit = 3): string[] {
   const wanted = name.toLowerCase();
   const allowed = Math.max(2, Math.floor(wanted.length / 3));
   return candidates

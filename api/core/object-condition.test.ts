@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { checkObjectCondition, judgeObject } from './object-condition.js';
+import { checkObjectCondition, evaluateObjectCondition } from './object-condition.js';
 
 const object = { metadata: { generation: 2 }, status: { readyReplicas: 2, observedGeneration: 2 } };
 
@@ -13,16 +13,16 @@ describe('conditions on objects', () => {
     ['object != null && has(object.status.missing)', object, false],
   ])('%s', (expression, value, holds) => {
     expect(checkObjectCondition(expression)).toBeUndefined();
-    expect(judgeObject(expression, value)).toEqual({ holds });
+    expect(evaluateObjectCondition(expression, value)).toEqual({ holds });
   });
 
   it('are false, with a reason, when a field is missing or the result is not a boolean', () => {
-    expect(judgeObject('object.status.phase == "Ready"', object)).toEqual({
+    expect(evaluateObjectCondition('object.status.phase == "Ready"', object)).toEqual({
       holds: false,
       why: expect.stringContaining('phase'),
     });
-    expect(judgeObject('object.status.phase == "Ready"', null).holds).toBe(false);
-    expect(judgeObject('object.status.readyReplicas', object)).toEqual({
+    expect(evaluateObjectCondition('object.status.phase == "Ready"', null).holds).toBe(false);
+    expect(evaluateObjectCondition('object.status.readyReplicas', object)).toEqual({
       holds: false,
       why: 'it returns a number; a condition must return true or false',
     });
@@ -37,9 +37,12 @@ describe('conditions on objects', () => {
 
   it('have a time limit', () => {
     const list = Array.from({ length: 3000 }, (_, index) => index);
-    const result = judgeObject('object.l.all(a, object.l.all(b, object.l.all(c, a + b + c >= 0)))', {
-      l: list,
-    });
+    const result = evaluateObjectCondition(
+      'object.l.all(a, object.l.all(b, object.l.all(c, a + b + c >= 0)))',
+      {
+        l: list,
+      },
+    );
     expect(result).toEqual({ holds: false, why: expect.stringContaining('took longer than') });
   });
 });

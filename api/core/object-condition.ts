@@ -1,11 +1,11 @@
 import {
-  bounded,
-  boundedEnvironment,
-  celReason,
+  runWithCelTimeout,
+  createCelEnvironment,
+  describeCelError,
   describeValue,
   MAX_CONDITION_LENGTH,
-  whyForbidden,
-  shownCondition,
+  findForbiddenConstruct,
+  quoteCondition,
   toCel,
 } from './cel.js';
 
@@ -28,16 +28,16 @@ export function checkObjectCondition(expression: string): string | undefined {
  *
  * @param object null if the object does not exist
  */
-export function judgeObject(expression: string, object: unknown): ConditionResult {
+export function evaluateObjectCondition(expression: string, object: unknown): ConditionResult {
   const compiled = compile(expression);
   if ('error' in compiled) return { holds: false, why: compiled.error };
   const context = { object: toCel(object) };
   try {
-    const value = bounded(() => compiled.evaluate(context));
+    const value = runWithCelTimeout(() => compiled.evaluate(context));
     if (typeof value === 'boolean') return { holds: value };
     return { holds: false, why: `it returns ${describeValue(value)}; a condition must return true or false` };
   } catch (error) {
-    return { holds: false, why: celReason(error) };
+    return { holds: false, why: describeCelError(error) };
   }
 }
 
@@ -49,20 +49,20 @@ function compile(expression: string): Compiled {
       error: `the condition has ${expression.length} characters; the maximum is ${MAX_CONDITION_LENGTH}`,
     };
   }
-  const shown = shownCondition(expression);
+  const quoted = quoteCondition(expression);
   try {
-    const parsed = boundedEnvironment().registerVariable('object', 'dyn').parse(expression);
-    const refused = whyForbidden(parsed.ast, RESERVED);
-    if (refused !== undefined) return { error: `${shown}: ${refused}` };
+    const parsed = createCelEnvironment().registerVariable('object', 'dyn').parse(expression);
+    const forbidden = findForbiddenConstruct(parsed.ast, RESERVED);
+    if (forbidden !== undefined) return { error: `${quoted}: ${forbidden}` };
     const checked = parsed.check();
-    if (!checked.valid) return { error: `${shown}: ${celReason(checked.error)}; write ${ALLOWED}` };
+    if (!checked.valid) return { error: `${quoted}: ${describeCelError(checked.error)}; write ${ALLOWED}` };
     if (checked.type !== 'bool' && checked.type !== 'dyn') {
       return {
-        error: `${shown} returns ${checked.type ?? 'something else'}; a condition must return true or false`,
+        error: `${quoted} returns ${checked.type ?? 'something else'}; a condition must return true or false`,
       };
     }
     return { evaluate: parsed };
   } catch (error) {
-    return { error: `${shown}: ${celReason(error)}; write ${ALLOWED}` };
+    return { error: `${quoted}: ${describeCelError(error)}; write ${ALLOWED}` };
   }
 }

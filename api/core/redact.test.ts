@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { secretsOf } from './redact.js';
+import { createSecretRedactor } from './redact.js';
 
 const redactor = (value: string) => {
-  const secrets = secretsOf();
+  const secrets = createSecretRedactor();
   secrets.add(value);
   return secrets.redact;
 };

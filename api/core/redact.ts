@@ -13,13 +13,13 @@ const MIN_BASE64_LENGTH = 6;
  * Collects the secret values that an attempt has read and redacts them from everything it reports. It matches the plain
  * value and its JSON, HTML, URL and base64 encodings, including base64 of a longer string that contains the value.
  */
-export function secretsOf(): { add(value: string): void; redact: Redactor } {
+export function createSecretRedactor(): { add(value: string): void; redact: Redactor } {
   const forms = new Set<string>();
   let longestFirst: string[] | undefined;
   return {
     add(value) {
       if (value.length < MIN_LENGTH) return;
-      for (const form of formsOf(value)) forms.add(form);
+      for (const form of listEncodings(value)) forms.add(form);
       longestFirst = undefined;
     },
     redact(text) {
@@ -30,16 +30,16 @@ export function secretsOf(): { add(value: string): void; redact: Redactor } {
   };
 }
 
-function formsOf(value: string): string[] {
+function listEncodings(value: string): string[] {
   const json = JSON.stringify(value).slice(1, -1);
-  const ascii = json.replaceAll(/[\u0080-\uffff]/g, codeOf);
+  const ascii = json.replaceAll(/[\u0080-\uffff]/g, toUnicodeEscape);
   const url = encodeURIComponent(value);
-  const base64 = base64FormsOf(Buffer.from(value));
+  const base64 = listBase64Encodings(Buffer.from(value));
   return [
     value,
     ...[json, json.replaceAll('/', '\\/'), ascii, ascii.replaceAll('/', '\\/')],
     // Go's JSON encoder escapes these characters.
-    json.replaceAll(/[<>&\u2028\u2029]/g, codeOf),
+    json.replaceAll(/[<>&\u2028\u2029]/g, toUnicodeEscape),
     value.replaceAll(/[&<>"']/g, (character) => HTML[character] ?? character),
     ...[url, url.replaceAll(/%[0-9A-F]{2}/g, (code) => code.toLowerCase()), url.replaceAll('%20', '+')],
     ...base64,
@@ -47,7 +47,7 @@ function formsOf(value: string): string[] {
   ];
 }
 
-const codeOf = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
+const toUnicodeEscape = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
 const HTML: Record<string, string> = {
   '&': '&amp;',
@@ -60,7 +60,7 @@ const HTML: Record<string, string> = {
 /**
  * Returns the base64 of the bytes, and the fragments that appear when they are encoded at any offset in longer data.
  */
-function base64FormsOf(bytes: Buffer): string[] {
+function listBase64Encodings(bytes: Buffer): string[] {
   const pieces = [0, 1, 2].map((before) => {
     const text = Buffer.concat([Buffer.alloc(before), bytes]).toString('base64');
     return text.slice(Math.ceil((before * 8) / 6), Math.floor(((before + bytes.length) * 8) / 6));

@@ -10,9 +10,9 @@ interface Section {
 }
 
 /** Renders the field reference as Markdown, with one section per kind and one table per object type. */
-export function reference(rows: readonly KindDescriptor[], title = 'Field reference'): string {
-  const book = new Book();
-  const parts = rows.map((row) => kindPart(row, book));
+export function renderFieldReference(kinds: readonly KindDescriptor[], title = 'Field reference'): string {
+  const typeNames = new TypeNames();
+  const parts = kinds.map((descriptor) => renderKind(descriptor, typeNames));
   return [
     `# ${title}`,
     '',
@@ -20,23 +20,25 @@ export function reference(rows: readonly KindDescriptor[], title = 'Field refere
     '',
     'This page lists every field of every kind with its type, default and limits. `kubectl explain` shows',
     'the same descriptions. Only controllers write the fields under `status`.',
-    ...(rows.some(({ foreign }) => foreign !== undefined)
+    ...(kinds.some(({ foreign }) => foreign !== undefined)
       ? []
       : ['All kinds belong to the category `dr` (`kubectl get dr`).']),
     '',
-    ...rows.map((row) => `- [${row.kind}](#${row.kind.toLowerCase()}): ${row.description}`),
+    ...kinds.map(
+      (descriptor) => `- [${descriptor.kind}](#${descriptor.kind.toLowerCase()}): ${descriptor.description}`,
+    ),
     '',
     ...parts,
   ].join('\n');
 }
 
 /** Assigns one name to each distinct object type, so that a shared type is documented once. */
-class Book {
+class TypeNames {
   readonly #byContent = new Map<string, string>();
   readonly #names = new Set<string>();
 
   /** Returns the type's name and whether this is its first occurrence. */
-  enter(schema: StructuralSchema, wanted: string, owner: string): { name: string; isNew: boolean } {
+  register(schema: StructuralSchema, wanted: string, owner: string): { name: string; isNew: boolean } {
     // Two uses of the same type differ only in the field's description.
     const content = JSON.stringify({ ...schema, description: undefined });
     const known = this.#byContent.get(content);
@@ -48,23 +50,23 @@ class Book {
   }
 }
 
-function kindPart(row: KindDescriptor, book: Book): string {
-  const schema = kindSchema(row);
+function renderKind(descriptor: KindDescriptor, typeNames: TypeNames): string {
+  const schema = kindSchema(descriptor);
   const queue: Section[] = [];
   const topLevel: string[] = [];
   for (const field of ['spec', 'status']) {
     const child = schema.properties?.[field];
     if (child === undefined) continue;
-    const { name } = book.enter(child, `${row.kind}${capital(field)}`, row.kind);
+    const { name } = typeNames.register(child, `${descriptor.kind}${capitalize(field)}`, descriptor.kind);
     queue.push({ name, schema: child });
     topLevel.push(
       tableRow(`\`${field}\``, link(name), field === 'spec' ? 'yes' : '', '', child.description ?? ''),
     );
   }
   const lines = [
-    `## ${row.kind}`,
+    `## ${descriptor.kind}`,
     '',
-    `${row.description} \`kubectl get ${row.shortName ?? `${row.plural}.${row.group}`}\` (\`${row.plural}\`, \`${row.group}/${row.version}\`, ${row.scope === 'Cluster' ? 'cluster-scoped' : 'namespaced'}).`,
+    `${descriptor.description} \`kubectl get ${descriptor.shortName ?? `${descriptor.plural}.${descriptor.group}`}\` (\`${descriptor.plural}\`, \`${descriptor.group}/${descriptor.version}\`, ${descriptor.scope === 'Cluster' ? 'cluster-scoped' : 'namespaced'}).`,
     '',
     `| Field | Type | Required | Default | Description |`,
     `| --- | --- | --- | --- | --- |`,
@@ -72,12 +74,12 @@ function kindPart(row: KindDescriptor, book: Book): string {
     '',
   ];
   for (let section = queue.shift(); section !== undefined; section = queue.shift()) {
-    lines.push(...sectionPart(section, book, queue));
+    lines.push(...renderSection(section, typeNames, queue));
   }
   return lines.join('\n');
 }
 
-function sectionPart(section: Section, book: Book, queue: Section[]): string[] {
+function renderSection(section: Section, typeNames: TypeNames, queue: Section[]): string[] {
   const { name, schema } = section;
   const fields = Object.entries(schema.properties ?? {});
   const rules = schema['x-kubernetes-validations'] ?? [];
@@ -91,10 +93,10 @@ function sectionPart(section: Section, book: Book, queue: Section[]): string[] {
     ...fields.map(([field, child]) =>
       tableRow(
         `\`${field}\``,
-        typeOf(child, field, section, book, queue),
+        describeType(child, field, section, typeNames, queue),
         schema.required?.includes(field) === true ? 'yes' : '',
-        defaultOf(child.description ?? ''),
-        meaning(child),
+        parseDefault(child.description ?? ''),
+        describeField(child),
       ),
     ),
     '',
@@ -102,27 +104,27 @@ function sectionPart(section: Section, book: Book, queue: Section[]): string[] {
   ];
 }
 
-function typeOf(
+function describeType(
   schema: StructuralSchema,
   field: string,
   section: Section,
-  book: Book,
+  typeNames: TypeNames,
   queue: Section[],
 ): string {
   if (schema.type === undefined) return 'string, number or boolean';
   if (schema.type === 'array' && schema.items !== undefined) {
-    return `list of ${typeOf(schema.items, singular(field), section, book, queue)}`;
+    return `list of ${describeType(schema.items, singular(field), section, typeNames, queue)}`;
   }
   if (schema.type === 'object') {
     if (schema.additionalProperties !== undefined) {
-      return `map of ${typeOf(schema.additionalProperties, field, section, book, queue)}`;
+      return `map of ${describeType(schema.additionalProperties, field, section, typeNames, queue)}`;
     }
     if (schema.properties === undefined) return 'object';
-    const { name, isNew } = book.enter(schema, capital(field), section.name);
+    const { name, isNew } = typeNames.register(schema, capitalize(field), section.name);
     if (isNew) queue.push({ name, schema });
     return link(name);
   }
-  const values = valuesOf(schema);
+  const values = listEnumValues(schema);
   if (values !== undefined) return values.map((value) => `\`${value}\``).join(', ');
   if (schema.format === 'date-time') return 'time (RFC 3339)';
   if (schema.pattern === DURATION.source) return 'duration';
@@ -130,19 +132,19 @@ function typeOf(
 }
 
 /** Lists a field's non-empty enum values. For `anyOf`, only the first alternative counts. */
-function valuesOf({ enum: own, anyOf }: StructuralSchema): string[] | undefined {
+function listEnumValues({ enum: own, anyOf }: StructuralSchema): string[] | undefined {
   const [first] = Array.isArray(anyOf) ? (anyOf as StructuralSchema[]) : [];
   const values = own ?? first?.enum;
   return Array.isArray(values) ? values.map(String).filter((value) => value !== '') : undefined;
 }
 
 /** Extracts the default from a description, which states it as `(default 5m)` or `Native (default)`. */
-function defaultOf(text: string): string {
+function parseDefault(text: string): string {
   const match = /\(default(?: and maximum)?:? ([^)]+)\)/.exec(text) ?? /\b([\w.]+) \(default\)/.exec(text);
   return match?.[1] ?? '';
 }
 
-function meaning(schema: StructuralSchema): string {
+function describeField(schema: StructuralSchema): string {
   const bounds: string[] = [];
   if (schema.maxItems !== undefined) bounds.push(`at most ${schema.maxItems} items`);
   if (schema.maxLength !== undefined) bounds.push(`at most ${schema.maxLength} characters`);
@@ -158,7 +160,7 @@ function meaning(schema: StructuralSchema): string {
 const tableRow = (...cells: string[]): string =>
   `| ${cells.map((cell) => cell.replaceAll('|', '\\|').replaceAll('\n', ' ')).join(' | ')} |`;
 const link = (name: string): string => `[${name}](#${name.toLowerCase()})`;
-const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 const singular = (text: string): string => {
   if (text.endsWith('Statuses')) return text.slice(0, -2);
   return text.endsWith('s') && !text.endsWith('ss') ? text.slice(0, -1) : text;

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { canonicalJson } from './json.js';
 import { createSealer, newSealKey, parseSealKeys, seal, SEAL_PURPOSES, verifySeal } from './seal.js';
-import type { SealKeys, SealRing } from './seal.js';
+import type { SealKeys, SealKeyring } from './seal.js';
 
 const at = (second: number): Date => new Date(Date.UTC(2026, 10, 29, 10, 15, second));
 const entryAt = (second: number): Record<string, string> => {
@@ -12,7 +12,10 @@ const entryAt = (second: number): Record<string, string> => {
 const [first, second] = [entryAt(1), entryAt(2)];
 const keys = parseSealKeys(first);
 const [key] = keys;
-const fixed = (ring: SealKeys): SealRing => ({ current: () => ring, again: () => Promise.resolve(ring) });
+const fixedKeyring = (keyring: SealKeys): SealKeyring => ({
+  current: () => keyring,
+  reload: () => Promise.resolve(keyring),
+});
 
 describe('a seal keyring', () => {
   it('signs with the newest key, regardless of the order of entries', () => {
@@ -59,8 +62,8 @@ describe('a seal', () => {
         const kind = isSame ? 'sealed' : 'wrong';
         expect(verifySeal(keys, 'run', other, seal(key, 'run', value))).toEqual({ kind });
         // Values are transmitted as JSON.
-        const travelled: unknown = JSON.parse(JSON.stringify(value));
-        expect(verifySeal(keys, 'run', travelled, seal(key, 'run', value))).toEqual({ kind: 'sealed' });
+        const transmitted: unknown = JSON.parse(JSON.stringify(value));
+        expect(verifySeal(keys, 'run', transmitted, seal(key, 'run', value))).toEqual({ kind: 'sealed' });
       }),
     );
   });
@@ -92,15 +95,17 @@ describe('a sealer', () => {
   it('reloads the keyring when it encounters an unknown key', async () => {
     const both = parseSealKeys({ ...first, ...second });
     const sealed = seal(both[0], 'run', 1);
-    const sealer = createSealer({ current: () => keys, again: () => Promise.resolve(both) });
+    const sealer = createSealer({ current: () => keys, reload: () => Promise.resolve(both) });
     expect(await sealer.verify('run', 1, sealed)).toEqual({ kind: 'sealed' });
-    expect(await createSealer(fixed(keys)).verify('run', 1, sealed)).toMatchObject({ kind: 'unknownKey' });
+    expect(await createSealer(fixedKeyring(keys)).verify('run', 1, sealed)).toMatchObject({
+      kind: 'unknownKey',
+    });
   });
 
   it('still verifies seals and derives names with an older key', async () => {
-    const before = createSealer(fixed(keys));
+    const before = createSealer(fixedKeyring(keys));
     const [sealed, [name]] = [before.seal('run', 1), before.digits({ uid: 'u' })];
-    const after = createSealer(fixed(parseSealKeys({ ...first, ...second })));
+    const after = createSealer(fixedKeyring(parseSealKeys({ ...first, ...second })));
     expect(after.keyId()).toBe('20261129T101502Z');
     expect(await after.verify('run', 1, sealed)).toEqual({ kind: 'sealed' });
     const [newest, older, ...none] = after.digits({ uid: 'u' });

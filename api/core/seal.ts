@@ -61,14 +61,14 @@ export interface SealKey {
 export type SealKeys = readonly [SealKey, ...SealKey[]];
 
 /** A set of keys that can be rotated at runtime. */
-export interface SealRing {
+export interface SealKeyring {
   current(): SealKeys;
   /** Reloads the keys from their source. Returns the current keys if that fails. */
-  again(): Promise<SealKeys>;
+  reload(): Promise<SealKeys>;
 }
 
 /** The result of verifying a seal. */
-export type SealState =
+export type SealVerification =
   | { kind: 'sealed' }
   /** The key is not in the keyring. It may be newer than the loaded keyring, so callers retry and report this. */
   | { kind: 'unknownKey'; keyId: string }
@@ -80,7 +80,7 @@ export interface Sealer {
   /** Returns the seal of a value: `<key id>.<43 characters>`. */
   seal: (purpose: SealPurpose, value: unknown) => string;
   /** Verifies a seal. If the key is unknown, it reloads the keyring once. */
-  verify: (purpose: SealPurpose, value: unknown, seal: unknown) => Promise<SealState>;
+  verify: (purpose: SealPurpose, value: unknown, seal: unknown) => Promise<SealVerification>;
   /**
    * Derives 16 hex digits from a value, which only a holder of the keyring can compute. Returns one result per key,
    * newest first, so that objects named with an older key can be found.
@@ -88,11 +88,11 @@ export interface Sealer {
   digits: (value: unknown) => [string, ...string[]];
   /** ID of the current signing key. */
   keyId: () => string;
-  knows: (keyId: string) => boolean;
+  hasKey: (keyId: string) => boolean;
 }
 
 /** The keyring is invalid. The message names the entry and the expected format. */
-export class SealRingError extends Error {
+export class SealKeyringError extends Error {
   override readonly name = 'SealKeyringError';
 }
 
@@ -117,25 +117,25 @@ export const sealKeyTime = (id: string): Date =>
 /**
  * Parses keyring entries, each of which maps a key ID to 32 bytes in base64.
  *
- * @throws {@link SealRingError}
+ * @throws {@link SealKeyringError}
  */
 export function parseSealKeys(entries: Readonly<Record<string, string>>): SealKeys {
   const keys = Object.entries(entries).map(([id, value]): SealKey => {
     if (!KEY_ID.test(id)) {
-      throw new SealRingError(
+      throw new SealKeyringError(
         `entry ${JSON.stringify(id)}: a key must be named after its creation time, such as 20261129T101500Z`,
       );
     }
     const secret = Buffer.from(value.trim(), 'base64');
     if (secret.length !== KEY_BYTES || secret.toString('base64') !== value.trim()) {
-      throw new SealRingError(
+      throw new SealKeyringError(
         `key "${id}" is not ${KEY_BYTES} bytes in base64; generate one with: openssl rand -base64 ${KEY_BYTES}`,
       );
     }
     return { id, secret };
   });
   const [newest, ...older] = keys.sort((a, b) => (a.id < b.id ? 1 : -1));
-  if (newest === undefined) throw new SealRingError('the keyring has no keys');
+  if (newest === undefined) throw new SealKeyringError('the keyring has no keys');
   return [newest, ...older];
 }
 
@@ -144,30 +144,37 @@ export function seal(key: SealKey, purpose: SealPurpose, value: unknown): string
 }
 
 /** Verifies a seal with the given keys, without reloading the keyring. */
-export function verifySeal(keys: SealKeys, purpose: SealPurpose, value: unknown, sealed: unknown): SealState {
+export function verifySeal(
+  keys: SealKeys,
+  purpose: SealPurpose,
+  value: unknown,
+  sealed: unknown,
+): SealVerification {
   const match = typeof sealed === 'string' ? SEAL.exec(sealed) : null;
   const [, keyId = '', text = ''] = match ?? [];
   if (match === null) return { kind: 'wrong' };
   const key = keys.find(({ id }) => id === keyId);
   if (key === undefined) return { kind: 'unknownKey', keyId };
-  const isRight = timingSafeEqual(mac(key, purpose, value), Buffer.from(text, 'base64url'));
-  return isRight ? { kind: 'sealed' } : { kind: 'wrong' };
+  const isValid = timingSafeEqual(mac(key, purpose, value), Buffer.from(text, 'base64url'));
+  return isValid ? { kind: 'sealed' } : { kind: 'wrong' };
 }
 
-export function createSealer(ring: SealRing): Sealer {
+export function createSealer(keyring: SealKeyring): Sealer {
   return {
-    seal: (purpose, value) => seal(ring.current()[0], purpose, value),
+    seal: (purpose, value) => seal(keyring.current()[0], purpose, value),
     async verify(purpose, value, sealed) {
-      const checked = verifySeal(ring.current(), purpose, value, sealed);
-      return checked.kind === 'unknownKey' ? verifySeal(await ring.again(), purpose, value, sealed) : checked;
+      const checked = verifySeal(keyring.current(), purpose, value, sealed);
+      return checked.kind === 'unknownKey'
+        ? verifySeal(await keyring.reload(), purpose, value, sealed)
+        : checked;
     },
     digits(value) {
       const of = (key: SealKey): string => mac(key, 'name', value).toString('hex').slice(0, NAME_DIGITS);
-      const [newest, ...older] = ring.current();
+      const [newest, ...older] = keyring.current();
       return [of(newest), ...older.map(of)];
     },
-    keyId: () => ring.current()[0].id,
-    knows: (keyId) => ring.current().some(({ id }) => id === keyId),
+    keyId: () => keyring.current()[0].id,
+    hasKey: (keyId) => keyring.current().some(({ id }) => id === keyId),
   };
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { faultsIn, shapesIn } from './shape.js';
+import { findShapeMismatches, buildShapes } from './shape.js';
 
 const ref = (name: string) => ({ $ref: `#/components/schemas/${name}` });
 const SCHEMAS = {
@@ -41,9 +41,9 @@ const SCHEMAS = {
     'x-kubernetes-group-version-kind': [{ group: 'test.example', version: 'v2', kind: 'Thing' }],
   },
 };
-const shape = shapesIn(SCHEMAS, 'test.example/v1').get('Thing') ?? {};
+const shape = buildShapes(SCHEMAS, 'test.example/v1').get('Thing') ?? {};
 const faults = (object: object, isStrategic = false) =>
-  faultsIn(object, shape, { isOpen: (value) => value === 'SAMPLE', isStrategic }).map(
+  findShapeMismatches(object, shape, { isOpen: (value) => value === 'SAMPLE', isStrategic }).map(
     (fault) => `${fault.kind} ${fault.path.join('.')}`,
   );
 
@@ -89,5 +89,5 @@ it('accepts union types, free-form fields, nulls and values that are not rendere
   ).toEqual([]);
   expect(faults({ spec: { items: [{ $patch: 'delete' }] } }, true)).toEqual([]);
   expect(faults({ spec: { items: [{ $patch: 'delete' }] } })).toHaveLength(1);
-  expect(shapesIn(SCHEMAS, 'v1').size).toBe(0);
+  expect(buildShapes(SCHEMAS, 'v1').size).toBe(0);
 });

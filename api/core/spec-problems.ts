@@ -5,7 +5,7 @@ import type { Problem } from './problem.js';
 /**
  * Validates the spec of an untyped object against its kind's schema. The reasons are `InvalidField` and `TooComplex`.
  */
-export function specProblems({ kind, spec }: KindDescriptor, object: unknown): Problem[] {
+export function validateSpecSchema({ kind, spec }: KindDescriptor, object: unknown): Problem[] {
   const read = readSpec(spec, object, kind);
   return read.ok ? [] : read.problems;
 }

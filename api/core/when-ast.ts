@@ -74,8 +74,10 @@ export function adaptMode(ast: ASTNode, unset: boolean): string {
     const operand = (child: ASTNode): string => (COMPOUND.has(child.op) ? `(${plain(child)})` : plain(child));
     switch (node.op) {
       case 'value': {
-        const isMode = compared && typeof node.args === 'string' && node.args !== knownMode(node.args);
-        return isMode ? JSON.stringify(knownMode(String(node.args))) : node.input.slice(node.start, node.end);
+        const isMode = compared && typeof node.args === 'string' && node.args !== normalizeMode(node.args);
+        return isMode
+          ? JSON.stringify(normalizeMode(String(node.args)))
+          : node.input.slice(node.start, node.end);
       }
       case 'id':
         return node.args;
@@ -108,7 +110,7 @@ export function adaptMode(ast: ASTNode, unset: boolean): string {
 }
 
 /** Lowercases a known mode and returns any other string unchanged. */
-export function knownMode(text: string): string {
+export function normalizeMode(text: string): string {
   const lower = text.toLowerCase();
   return MODES.has(lower) ? lower : text;
 }

@@ -13,7 +13,7 @@ const MAX_VALUES = 200_000;
 
 const TOO_DEEP = `is nested more than ${MAX_YAML_DEPTH} levels deep; flatten it`;
 
-export interface YamlFault {
+export interface YamlProblem {
   offset: number;
   message: string;
 }
@@ -22,9 +22,9 @@ export interface YamlFault {
  * Finds what is unsafe to convert to values: a recursive alias, or nesting deeper than {@link MAX_YAML_DEPTH}. It runs
  * in time linear in the size of the document.
  */
-export function findUnbounded(document: Document): YamlFault | undefined {
+export function findUnsafeNesting(document: Document): YamlProblem | undefined {
   const anchored = new Map<string, unknown>();
-  let fault: YamlFault | undefined;
+  let fault: YamlProblem | undefined;
   const offsetOf = (node: Node): number => node.range?.[0] ?? 0;
   visit(document, {
     Node(_key, node, path) {
@@ -48,9 +48,9 @@ export function findUnbounded(document: Document): YamlFault | undefined {
 /**
  * Checks whether alias expansion made a value too deep or too large.
  *
- * @param value the value of a document that passed {@link findUnbounded}
+ * @param value the value of a document that passed {@link findUnsafeNesting}
  */
-export function findExcess(value: unknown): string | undefined {
+export function checkExpandedSize(value: unknown): string | undefined {
   let values = 0;
   let level: unknown[] = [value];
   for (let depth = 0; level.length > 0; depth += 1) {
@@ -66,8 +66,8 @@ export function findExcess(value: unknown): string | undefined {
 }
 
 /** Finds a duplicate key in a map, including keys that become equal after placeholder substitution. */
-export function findDuplicateKey(document: Document): YamlFault | undefined {
-  let fault: YamlFault | undefined;
+export function findDuplicateKey(document: Document): YamlProblem | undefined {
+  let fault: YamlProblem | undefined;
   visit(document, {
     Map(_key, map) {
       const seen = new Set<string>();
@@ -88,17 +88,17 @@ export function findDuplicateKey(document: Document): YamlFault | undefined {
 }
 
 /** The first document of a text, or a one-line parse error. */
-export type ReadYaml = { ok: true; value: unknown } | { ok: false; problem: string };
+export type YamlParseResult = { ok: true; value: unknown } | { ok: false; problem: string };
 
 /** Parses YAML or JSON that has no placeholders. Never throws. */
-export function readYaml(text: string): ReadYaml {
+export function readYaml(text: string): YamlParseResult {
   try {
     const documents = parseAllDocuments(text, KUBECTL_YAML);
     const [document] = Array.isArray(documents) ? documents : [];
     if (document === undefined) return { ok: true, value: null };
     const [broken] = document.errors;
     if (broken !== undefined) return { ok: false, problem: firstLine(broken.message) };
-    const fault = findUnbounded(document) ?? findDuplicateKey(document);
+    const fault = findUnsafeNesting(document) ?? findDuplicateKey(document);
     if (fault !== undefined) return { ok: false, problem: fault.message };
     visit(document, {
       Scalar(_key, node) {
@@ -106,7 +106,7 @@ export function readYaml(text: string): ReadYaml {
       },
     });
     const value = document.toJS({ maxAliasCount: MAX_YAML_ALIASES }) as unknown;
-    const excess = findExcess(value);
+    const excess = checkExpandedSize(value);
     return excess === undefined ? { ok: true, value } : { ok: false, problem: excess };
   } catch (error) {
     if (error instanceof RangeError) return { ok: false, problem: TOO_DEEP };

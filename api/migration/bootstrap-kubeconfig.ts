@@ -1,14 +1,14 @@
 import { HUB_KINDS, type HubObject, type ManagedCluster } from './hub-kinds.js';
 
 /** Reads one object from the global hub. */
-type Get = <T>(key: {
+type GetObject = <T>(key: {
   apiVersion: string;
   kind: string;
   namespace?: string;
   name: string;
 }) => Promise<T | undefined>;
 
-export const urlOf = (hub: ManagedCluster | undefined): string | undefined =>
+export const hubServerUrl = (hub: ManagedCluster | undefined): string | undefined =>
   hub?.spec.managedClusterClientConfigs?.[0]?.url || undefined;
 
 /**
@@ -16,7 +16,7 @@ export const urlOf = (hub: ManagedCluster | undefined): string | undefined =>
  * exists.
  */
 export async function readBootstrapKubeconfig(
-  get: Get,
+  get: GetObject,
   { to, name }: { to: string; name: string },
 ): Promise<string | undefined> {
   const [hub, account, secret] = await Promise.all([
@@ -25,11 +25,11 @@ export async function readBootstrapKubeconfig(
     get<HubObject & { data?: Record<string, string> }>({ ...HUB_KINDS.secret, namespace: to, name }),
   ]);
   // The Secret of an earlier account with the same name may still exist, and its token is no longer valid.
-  const isOfAccount =
+  const isOwnedByAccount =
     secret?.metadata.ownerReferences?.some(({ uid }) => uid === account?.metadata.uid) === true;
   const { token, 'ca.crt': ca } = secret?.data ?? {};
-  const server = urlOf(hub);
-  if (!isOfAccount || !token || server === undefined) return undefined;
+  const server = hubServerUrl(hub);
+  if (!isOwnedByAccount || !token || server === undefined) return undefined;
   return JSON.stringify({
     apiVersion: 'v1',
     kind: 'Config',

@@ -1,19 +1,19 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decodeEvent, encodeMessage } from './event-codecs.js';
+import { decodeMigrationEvent, encodeMigrationMessage } from './event-codecs.js';
 import { EVENT_PROTOCOLS } from './hub-link.js';
-import type { Message } from './messages.js';
+import type { MigrationMessage } from './messages.js';
 
 const STAGES = ['Validating', 'Initializing', 'Deploying', 'Registering', 'Rollbacking', 'Cleaning'] as const;
 
 /** One message for each direction and stage. */
-function messages(clusters: string[], time: number, tellsPeer: boolean): Message[] {
-  const heading = { migrationId: 'id', time, expires: time + 300_000 };
-  const report = { ...heading, kind: 'report', sender: 'hub-b', receiver: 'global-hub' } as const;
+function messages(clusters: string[], time: number, includesPeer: boolean): MigrationMessage[] {
+  const header = { migrationId: 'id', time, expires: time + 300_000 };
+  const report = { ...header, kind: 'report', sender: 'hub-b', receiver: 'global-hub' } as const;
   return [
-    ...STAGES.flatMap((stage): Message[] => {
+    ...STAGES.flatMap((stage): MigrationMessage[] => {
       const order = {
-        ...heading,
+        ...header,
         kind: 'order',
         sender: 'global-hub',
         run: 'uid/1',
@@ -31,7 +31,7 @@ function messages(clusters: string[], time: number, tellsPeer: boolean): Message
         },
         stage === 'Deploying'
           ? {
-              ...heading,
+              ...header,
               kind: 'bundle',
               sender: 'hub-a',
               receiver: 'hub-b',
@@ -42,7 +42,7 @@ function messages(clusters: string[], time: number, tellsPeer: boolean): Message
               ...order,
               role: 'target',
               receiver: 'hub-b',
-              peer: tellsPeer ? 'hub-a' : undefined,
+              peer: includesPeer ? 'hub-a' : undefined,
               account: { name: 'move', namespace: 'addon' },
             },
         {
@@ -64,7 +64,7 @@ function messages(clusters: string[], time: number, tellsPeer: boolean): Message
 describe.each(EVENT_PROTOCOLS)('protocol %s', (protocol) => {
   it('encodes events that match the golden file [M9.3]', async () => {
     const lines = messages(['cluster1'], Date.parse('2030-01-01T00:00:00Z'), true).map(
-      (message) => `${JSON.stringify(encodeMessage(message, protocol))}\n`,
+      (message) => `${JSON.stringify(encodeMigrationMessage(message, protocol))}\n`,
     );
     await expect(lines.join('')).toMatchFileSnapshot(`golden/${protocol}.jsonl`);
   });
@@ -73,7 +73,9 @@ describe.each(EVENT_PROTOCOLS)('protocol %s', (protocol) => {
     fc.assert(
       fc.property(fc.array(fc.stringMatching(/^[a-z][a-z0-9]{0,8}$/)), fc.nat(), (clusters, time) => {
         const all = messages(clusters, time, protocol === 'current');
-        expect(all.map((message) => decodeEvent(encodeMessage(message, protocol)))).toEqual(all);
+        expect(all.map((message) => decodeMigrationEvent(encodeMigrationMessage(message, protocol)))).toEqual(
+          all,
+        );
       }),
       { numRuns: 30 },
     );
@@ -94,7 +96,7 @@ it("decodes the field names of the earliest agents, and Go's nulls and timestamp
     managedClusters: null,
     migrationClusterResources: [{ clusterName: 'a', resouceList: [{}] }],
   };
-  expect(decodeEvent({ ...EARLY, data })).toMatchObject({
+  expect(decodeMigrationEvent({ ...EARLY, data })).toMatchObject({
     kind: 'bundle',
     total: 1,
     clusters: [{ name: 'a', objects: [{}] }],
@@ -108,5 +110,5 @@ it.each([
   { migrationId: 'id', stage: 'Resting' },
   { migrationId: 'id', stage: 'Cleaning', failedClusters: ['../a'] },
 ])('returns no message for %j [M9.1]', (data) => {
-  expect(decodeEvent({ ...EARLY, data })).toBeUndefined();
+  expect(decodeMigrationEvent({ ...EARLY, data })).toBeUndefined();
 });

@@ -4,48 +4,58 @@
  */
 import { z } from 'zod';
 import { EVENT_PROTOCOLS, type EventProtocol } from './hub-link.js';
-import { GLOBAL_HUB, type Heading, type Message, type Order, type Role } from './messages.js';
+import {
+  GLOBAL_HUB,
+  type MessageHeader,
+  type MigrationMessage,
+  type StageOrder,
+  type HubRole,
+} from './messages.js';
 import { BOOTSTRAP_NAMESPACE, bootstrapSecretName } from './names.js';
-import { MAX_CLUSTERS } from './validate.js';
+import { MAX_MIGRATION_CLUSTERS } from './validate.js';
 
 /** The attributes of an event, and its `data` as parsed JSON. */
 export type EventFields = Record<string, unknown>;
 
 interface Layout {
-  types: Record<Role | 'report', string>;
+  types: Record<HubRole | 'report', string>;
   /** Places the migration ID and the stage in either the attributes or the data. */
   identify(migrationId: string, stage: string | undefined): { attributes?: object; data?: object };
   /** The fields that an order to the target carries in addition to the account name. */
-  forTarget(order: Order): object;
+  targetFields(order: StageOrder): object;
   /** Additional attributes of a report. */
-  ofReport: object;
+  reportAttributes: object;
 }
 
 const CURRENT_TYPE = 'io.open-cluster-management.operator.multiclusterglobalhubs.managedclustermigration';
-const SEED_TYPE = 'migration.open-cluster-management.io/managedclustermigration';
+const DIRECTIONAL_TYPE = 'migration.open-cluster-management.io/managedclustermigration';
 
 const LAYOUTS: Record<EventProtocol, Layout> = {
   current: {
     types: { source: CURRENT_TYPE, target: CURRENT_TYPE, report: CURRENT_TYPE },
     identify: (migrationid, migrationstage) => ({ attributes: { migrationid, migrationstage } }),
-    forTarget: ({ peer, account }) => ({ fromHub: peer, installNamespace: account?.namespace }),
-    ofReport: {},
+    targetFields: ({ peer, account }) => ({ fromHub: peer, installNamespace: account?.namespace }),
+    reportAttributes: {},
   },
   seed: {
-    types: { source: `${SEED_TYPE}.source`, target: `${SEED_TYPE}.target`, report: SEED_TYPE },
+    types: {
+      source: `${DIRECTIONAL_TYPE}.source`,
+      target: `${DIRECTIONAL_TYPE}.target`,
+      report: DIRECTIONAL_TYPE,
+    },
     identify: (migrationId, stage) => ({ data: { migrationId, stage } }),
-    forTarget: ({ account, stage, time, expires = time }) => ({
+    targetFields: ({ account, stage, time, expires = time }) => ({
       managedServiceAccountInstallNamespace: account?.namespace,
       registeringTimeoutMinutes: stage === 'Registering' ? Math.ceil((expires - time) / 60_000) : undefined,
     }),
-    ofReport: { clustername: GLOBAL_HUB },
+    reportAttributes: { clustername: GLOBAL_HUB },
   },
 };
 
 /** Encodes a message as an event. The caller adds the event ID. */
-export function encodeMessage(message: Message, protocol: EventProtocol): EventFields {
+export function encodeMigrationMessage(message: MigrationMessage, protocol: EventProtocol): EventFields {
   const layout = LAYOUTS[protocol];
-  const { type, stage, attributes, data } = partsOf(message, layout);
+  const { type, stage, attributes, data } = buildEventParts(message, layout);
   const identity = layout.identify(message.migrationId, stage);
   const event = {
     type,
@@ -60,22 +70,22 @@ export function encodeMessage(message: Message, protocol: EventProtocol): EventF
   return JSON.parse(JSON.stringify(event)) as EventFields;
 }
 
-function partsOf(
-  message: Message,
+function buildEventParts(
+  message: MigrationMessage,
   layout: Layout,
 ): { type: string; stage: string | undefined; attributes?: object; data: object } {
   switch (message.kind) {
     case 'order': {
       const { role, stage, clusters, rollbackStage, account, run } = message;
-      const own =
+      const roleFields =
         role === 'source'
-          ? forSource(message)
-          : { managedServiceAccountName: account?.name, ...layout.forTarget(message) };
+          ? sourceFields(message)
+          : { managedServiceAccountName: account?.name, ...layout.targetFields(message) };
       return {
         type: layout.types[role],
         stage,
         attributes: { droverrun: run },
-        data: { ...own, managedClusters: clusters, rollbackStage },
+        data: { ...roleFields, managedClusters: clusters, rollbackStage },
       };
     }
     case 'bundle': {
@@ -93,14 +103,14 @@ function partsOf(
       return {
         type: layout.types.report,
         stage: message.stage,
-        attributes: { ...layout.ofReport, extversion: `1.${message.time}` },
+        attributes: { ...layout.reportAttributes, extversion: `1.${message.time}` },
         data: message.findings,
       };
   }
 }
 
 /** The order also names the bootstrap Secret in the stages that delete it. */
-function forSource({ peer = '', placement, stage, kubeconfig }: Order): object {
+function sourceFields({ peer = '', placement, stage, kubeconfig }: StageOrder): object {
   const secret = {
     metadata: { namespace: BOOTSTRAP_NAMESPACE, name: bootstrapSecretName(peer) },
     data: kubeconfig && { kubeconfig },
@@ -113,68 +123,70 @@ function forSource({ peer = '', placement, stage, kubeconfig }: Order): object {
 }
 
 /** Go serializes an absent value as null or as an empty string. */
-const maybe = <T extends z.ZodType>(type: T): z.ZodType<z.infer<T> | undefined> =>
+const emptyAsOptional = <T extends z.ZodType>(type: T): z.ZodType<z.infer<T> | undefined> =>
   z.preprocess((value) => (value === null || value === '' ? undefined : value), type.optional());
 const name = z.string().regex(/^[a-z0-9][-a-z0-9.]{0,252}$/);
-const names = maybe(z.array(name).max(MAX_CLUSTERS));
-const stage = maybe(
+const names = emptyAsOptional(z.array(name).max(MAX_MIGRATION_CLUSTERS));
+const stage = emptyAsOptional(
   z.enum(['Validating', 'Initializing', 'Deploying', 'Registering', 'Rollbacking', 'Cleaning']),
 );
-const moment = z.iso.datetime({ offset: true }).transform(Date.parse);
-const objects = maybe(z.array(z.record(z.string(), z.unknown())));
+const timestamp = z.iso.datetime({ offset: true }).transform(Date.parse);
+const objects = emptyAsOptional(z.array(z.record(z.string(), z.unknown())));
 
 const findingsSchema = z.object({
-  errMessage: maybe(z.string()),
+  errMessage: emptyAsOptional(z.string()),
   managedClusters: names,
-  clusterErrors: maybe(z.record(name, z.string())),
+  clusterErrors: emptyAsOptional(z.record(name, z.string())),
   failedClusters: names,
-  failedClustersReported: maybe(z.boolean()),
-  resync: maybe(z.boolean()),
+  failedClustersReported: emptyAsOptional(z.boolean()),
+  resync: emptyAsOptional(z.boolean()),
 });
 
 const eventSchema = z.object({
   source: name,
-  subject: maybe(name),
-  clustername: maybe(name),
-  time: moment,
-  expirytime: maybe(moment),
-  migrationid: maybe(name),
+  subject: emptyAsOptional(name),
+  clustername: emptyAsOptional(name),
+  time: timestamp,
+  expirytime: emptyAsOptional(timestamp),
+  migrationid: emptyAsOptional(name),
   migrationstage: stage,
-  droverrun: maybe(z.string().regex(/^[-a-z0-9]+\/\d+$/)),
+  droverrun: emptyAsOptional(z.string().regex(/^[-a-z0-9]+\/\d+$/)),
   data: findingsSchema.extend({
-    migrationId: maybe(name),
+    migrationId: emptyAsOptional(name),
     stage,
     rollbackStage: stage,
-    toHub: maybe(name),
-    fromHub: maybe(name),
-    placementName: maybe(name),
-    bootstrapSecret: maybe(z.object({ data: maybe(z.object({ kubeconfig: maybe(z.string()) })) })),
-    managedServiceAccountName: maybe(name),
-    installNamespace: maybe(name),
-    managedServiceAccountInstallNamespace: maybe(name),
-    totalClusters: maybe(z.int()),
+    toHub: emptyAsOptional(name),
+    fromHub: emptyAsOptional(name),
+    placementName: emptyAsOptional(name),
+    bootstrapSecret: emptyAsOptional(
+      z.object({ data: emptyAsOptional(z.object({ kubeconfig: emptyAsOptional(z.string()) })) }),
+    ),
+    managedServiceAccountName: emptyAsOptional(name),
+    installNamespace: emptyAsOptional(name),
+    managedServiceAccountInstallNamespace: emptyAsOptional(name),
+    totalClusters: emptyAsOptional(z.int()),
     // The earliest Global Hub agents use the misspelled field name.
-    migrationClusterResources: maybe(
+    migrationClusterResources: emptyAsOptional(
       z.array(z.object({ clusterName: name, resourceList: objects, resouceList: objects })),
     ),
   }),
 });
 
 /** Returns the protocol of an event type, or undefined for the many unrelated events on the same topics. */
-export const protocolOf = (type: unknown): EventProtocol | undefined =>
+export const protocolOfEventType = (type: unknown): EventProtocol | undefined =>
   EVENT_PROTOCOLS.find((protocol) => Object.values<unknown>(LAYOUTS[protocol].types).includes(type));
 
 /** Decodes an untrusted event. Returns undefined if it does not contain a valid migration message. */
-export function decodeEvent(fields: EventFields): Message | undefined {
+export function decodeMigrationEvent(fields: EventFields): MigrationMessage | undefined {
   const { data: event } = eventSchema.safeParse(fields);
-  if (event === undefined || protocolOf(fields.type) === undefined) return undefined;
+  if (event === undefined || protocolOfEventType(fields.type) === undefined) return undefined;
   const {
     data,
     source: sender,
     migrationstage: atStage = data.stage,
     migrationid: migrationId = data.migrationId ?? '',
   } = event;
-  const heading: Heading = {
+  const heading: MessageHeader = {
     sender,
     receiver: event.subject ?? event.clustername ?? '',
     migrationId,

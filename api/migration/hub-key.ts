@@ -13,11 +13,11 @@ export interface HubIdentity {
 }
 
 /** Encrypts text for the holder of a hub's key. Decryption requires the same context. */
-export type Encrypt = (text: string, to: { publicKey: string; context: string }) => Promise<string>;
+export type EncryptForHub = (text: string, to: { publicKey: string; context: string }) => Promise<string>;
 
 const cipherSuite = (): CipherSuite =>
   new CipherSuite({ kem: new DhkemP256HkdfSha256(), kdf: new HkdfSha256(), aead: new Aes256Gcm() });
-const bytesOf = (text: string, encoding: 'base64url' | 'utf8'): ArrayBuffer =>
+const toBytes = (text: string, encoding: 'base64url' | 'utf8'): ArrayBuffer =>
   new Uint8Array(Buffer.from(text, encoding)).buffer;
 const encode = (bytes: ArrayBuffer): string => Buffer.from(bytes).toString('base64url');
 
@@ -39,22 +39,22 @@ export async function deriveHubIdentity(seed: Uint8Array): Promise<HubIdentity> 
     async decrypt(encrypted, context) {
       const [enc = '', text = ''] = encrypted.split('.');
       const opened = await suite.open(
-        { recipientKey, enc: bytesOf(enc, 'base64url'), info: bytesOf(context, 'utf8') },
-        bytesOf(text, 'base64url'),
+        { recipientKey, enc: toBytes(enc, 'base64url'), info: toBytes(context, 'utf8') },
+        toBytes(text, 'base64url'),
       );
       return Buffer.from(opened).toString('utf8');
     },
   };
 }
 
-export const encryptForHub: Encrypt = async (text, { publicKey, context }) => {
+export const encryptForHub: EncryptForHub = async (text, { publicKey, context }) => {
   const suite = cipherSuite();
   const recipientPublicKey = (await suite.kem.deserializePublicKey(
-    bytesOf(publicKey.split('.')[1] ?? '', 'base64url'),
+    toBytes(publicKey.split('.')[1] ?? '', 'base64url'),
   )) as webcrypto.CryptoKey;
   const { enc, ct } = await suite.seal(
-    { recipientPublicKey, info: bytesOf(context, 'utf8') },
-    bytesOf(text, 'utf8'),
+    { recipientPublicKey, info: toBytes(context, 'utf8') },
+    toBytes(text, 'utf8'),
   );
   return `${encode(enc)}.${encode(ct)}`;
 };

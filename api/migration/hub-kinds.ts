@@ -1,6 +1,6 @@
 /** The kinds that a migration reads and writes on hubs, typed with only the fields that it uses. */
 import type { ObjectMeta } from '../core/schema.js';
-import { HUB_ANNOTATIONS, MARK } from './names.js';
+import { HUB_ANNOTATIONS, MIGRATION_MARK } from './names.js';
 
 const ocm = (group: string, version: string, kind: string): { apiVersion: string; kind: string } => ({
   apiVersion: `${group}.open-cluster-management.io/${version}`,
@@ -53,13 +53,13 @@ export interface ManifestWork extends HubObject {
   };
 }
 
-export const isTrue = (object: HubObject | undefined, type: string): boolean =>
+export const hasTrueHubCondition = (object: HubObject | undefined, type: string): boolean =>
   object?.status?.conditions?.some((condition) => condition.type === type && condition.status === 'True') ===
   true;
 
 /** Whether the hub has received a recent heartbeat from the cluster. */
-export const isAvailable = (cluster: ManagedCluster | undefined): boolean =>
-  isTrue(cluster, 'ManagedClusterConditionAvailable');
+export const isClusterAvailable = (cluster: ManagedCluster | undefined): boolean =>
+  hasTrueHubCondition(cluster, 'ManagedClusterConditionAvailable');
 
 /** Whether a ManagedCluster represents the hub itself. */
 export const isLocalCluster = ({ metadata }: ManagedCluster): boolean =>
@@ -70,5 +70,5 @@ export const isHub = (cluster: ManagedCluster): boolean =>
   cluster.metadata.annotations?.[HUB_ANNOTATIONS.isHub] === 'true' || isLocalCluster(cluster);
 
 /** Returns the UID of the migration that created or claimed an object. */
-export const holderOf = (object: Pick<HubObject, 'metadata'> | undefined): string | undefined =>
-  object?.metadata.annotations?.[MARK]?.split('/')[0];
+export const ownerMigrationUid = (object: Pick<HubObject, 'metadata'> | undefined): string | undefined =>
+  object?.metadata.annotations?.[MIGRATION_MARK]?.split('/')[0];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { linksOf } from './hub-link.js';
+import { readHubLinks } from './hub-link.js';
 import { HUB_ANNOTATIONS } from './names.js';
 
 const hubWith = (protocol: string) => ({
@@ -12,7 +12,7 @@ const hubWith = (protocol: string) => ({
 });
 
 it.each(['directional', 'seed'])('signs the protocol %s under the name that released agents know', (name) => {
-  expect(linksOf([hubWith(name), hubWith('current')]).events).toEqual({
+  expect(readHubLinks([hubWith(name), hubWith('current')]).events).toEqual({
     transport: 'http',
     source: 'seed',
     target: 'current',

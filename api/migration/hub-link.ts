@@ -15,7 +15,11 @@ export type EventProtocol = (typeof EVENT_PROTOCOLS)[number];
 export const PROTOCOL_NAMES = [...EVENT_PROTOCOLS, 'directional'] as const;
 
 /** Reads the link annotations and applies their defaults. The Validating stage checks the values. */
-export function linkOf(hub: HubObject | undefined): { transport: string; protocol: string; key: string } {
+export function readHubLink(hub: HubObject | undefined): {
+  transport: string;
+  protocol: string;
+  key: string;
+} {
   const annotations = hub?.metadata.annotations ?? {};
   return {
     transport: annotations[HUB_ANNOTATIONS.transport] ?? 'native',
@@ -25,7 +29,7 @@ export function linkOf(hub: HubObject | undefined): { transport: string; protoco
 }
 
 /** The part of a signed token that describes the agents of both hubs. */
-export interface Links {
+export interface HubLinks {
   /** The trusted keys. A key is empty if the hub has none. */
   keys: { source: string; target: string };
   /** Absent if the agents use the native transport. */
@@ -33,8 +37,8 @@ export interface Links {
 }
 
 /** Reads the links of the source and the target, in that order. */
-export function linksOf(hubs: readonly (HubObject | undefined)[]): Links {
-  const [source, target] = [linkOf(hubs[0]), linkOf(hubs[1])];
+export function readHubLinks(hubs: readonly (HubObject | undefined)[]): HubLinks {
+  const [source, target] = [readHubLink(hubs[0]), readHubLink(hubs[1])];
   const keys = { source: source.key, target: target.key };
   const { transport } = source;
   if (transport !== 'kafka' && transport !== 'http') return { keys };

@@ -5,42 +5,46 @@
 import { createHash } from 'node:crypto';
 import { GROUP } from '../core/group.js';
 import { HUB_KINDS, type HubObject } from './hub-kinds.js';
-import { MARK } from './names.js';
+import { MIGRATION_MARK } from './names.js';
 
 /** Identifies one epoch of one migration. */
-export interface Holder {
+export interface MigrationLockHolder {
   namespace: string;
   name: string;
   uid: string;
   epoch: number;
 }
 
-export type Lease = HubObject & { spec?: { holderIdentity?: string } };
+export type MigrationLease = HubObject & { spec?: { holderIdentity?: string } };
 
 const HOLDER = `${GROUP}/holder`;
 const RESOURCE = `${GROUP}/locks`;
 
 /** The resource that every migration locks: its pair of hubs. */
-export const pairResource = ({ from, to }: { from: string; to: string }): string => `pair ${from} ${to}`;
+export const hubPairResource = ({ from, to }: { from: string; to: string }): string => `pair ${from} ${to}`;
 
-export const leaseName = (resource: string): string =>
+export const migrationLeaseName = (resource: string): string =>
   `drover-migration-${createHash('sha256').update(resource).digest('hex').slice(0, 16)}`;
 
 /** Builds the Lease that locks a resource for a holder. */
-export const leaseOf = (resource: string, holder: Holder, namespace: string): Lease => ({
+export const buildMigrationLease = (
+  resource: string,
+  holder: MigrationLockHolder,
+  namespace: string,
+): MigrationLease => ({
   ...HUB_KINDS.lease,
   metadata: {
     namespace,
-    name: leaseName(resource),
-    labels: { [MARK]: holder.uid },
+    name: migrationLeaseName(resource),
+    labels: { [MIGRATION_MARK]: holder.uid },
     annotations: { [HOLDER]: `${holder.namespace}/${holder.name}`, [RESOURCE]: resource },
   },
   spec: { holderIdentity: `${holder.uid}/${holder.epoch}` },
 });
 
 /** Returns the holder of a Lease, and the two hubs if the Lease locks a pair. */
-export function readLease({ metadata, spec }: Lease): {
-  holder: Holder;
+export function parseMigrationLease({ metadata, spec }: MigrationLease): {
+  holder: MigrationLockHolder;
   pair?: { from: string; to: string };
 } {
   const [namespace = '', name = ''] = (metadata.annotations?.[HOLDER] ?? '').split('/');

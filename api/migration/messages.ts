@@ -1,17 +1,17 @@
 /** The messages that the global hub and the agents exchange as CloudEvents, independent of the wire layout (M9.3). */
-import type { Stage } from './stages.js';
+import type { MigrationStage } from './stages.js';
 
 /** The name of the global hub in events. */
 export const GLOBAL_HUB = 'global-hub';
 
 /** A stage that agents take part in. */
-export type AgentStage = Exclude<Stage, 'Pending'>;
+export type AgentStage = Exclude<MigrationStage, 'Pending'>;
 
 /** A hub's role in a migration. */
-export type Role = 'source' | 'target';
+export type HubRole = 'source' | 'target';
 
 /** Fields common to all messages. Times are in milliseconds since the Unix epoch. */
-export interface Heading {
+export interface MessageHeader {
   sender: string;
   receiver: string;
   migrationId: string;
@@ -20,9 +20,9 @@ export interface Heading {
 }
 
 /** A request from the global hub that a hub execute its part of a stage. */
-export interface Order extends Heading {
+export interface StageOrder extends MessageHeader {
   kind: 'order';
-  role: Role;
+  role: HubRole;
   stage: AgentStage;
   /** The other hub. The `seed` (directional) protocol does not send it to the target. */
   peer?: string;
@@ -38,7 +38,7 @@ export interface Order extends Heading {
 }
 
 /** The objects of some clusters, sent from the source to the target. */
-export interface Bundle extends Heading {
+export interface ClusterBundle extends MessageHeader {
   kind: 'bundle';
   /** The number of clusters across all bundles. */
   total: number;
@@ -46,7 +46,7 @@ export interface Bundle extends Heading {
 }
 
 /** The result that a hub reports for a stage. */
-export interface Findings {
+export interface StageFindings {
   errMessage?: string;
   managedClusters?: string[];
   clusterErrors?: Record<string, string>;
@@ -58,10 +58,10 @@ export interface Findings {
 }
 
 /** A hub's response. A resync report has no migration ID or stage. */
-export interface Report extends Heading {
+export interface StageReport extends MessageHeader {
   kind: 'report';
   stage?: AgentStage;
-  findings: Findings;
+  findings: StageFindings;
 }
 
-export type Message = Order | Bundle | Report;
+export type MigrationMessage = StageOrder | ClusterBundle | StageReport;

@@ -49,7 +49,7 @@ export const HUB_ANNOTATIONS = {
  * The ownership mark: an annotation on objects that a migration creates or claims, and a label on its locks. The value
  * begins with the migration's UID.
  */
-export const MARK = `${GROUP}/migration`;
+export const MIGRATION_MARK = `${GROUP}/migration`;
 
 /** Annotations on a ManagedCluster that is being migrated. */
 export const CLUSTER_ANNOTATIONS = {

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
-import { readResults, withResults } from './results.js';
+import { parseClusterResults, mergeClusterResults } from './results.js';
 
 it('a later write never drops a cluster or a result (restart fault 2) [M1.7]', () => {
-  const begun = { a: { result: 'Pending' }, b: { result: 'Pending' }, c: { result: 'Pending' } } as const;
-  const data = withResults(withResults(undefined, begun), {
+  const initial = { a: { result: 'Pending' }, b: { result: 'Pending' }, c: { result: 'Pending' } } as const;
+  const data = mergeClusterResults(mergeClusterResults(undefined, initial), {
     a: { result: 'CleanupPending' },
     b: { result: 'RolledBack' },
   });
-  expect(withResults(data, begun)).toMatchObject({
+  expect(mergeClusterResults(data, initial)).toMatchObject({
     'all-clusters': '["a","b","c"]',
     success: '["a"]',
     failure: '["b"]',
@@ -15,5 +15,5 @@ it('a later write never drops a cluster or a result (restart fault 2) [M1.7]', (
 });
 
 it.each(['', '[]', '{"a":null}', '{"a":{"result":"Gone"}}'])('reads no results from %j', (clusters) => {
-  expect(readResults({ clusters })).toEqual({});
+  expect(parseClusterResults({ clusters })).toEqual({});
 });

@@ -6,19 +6,19 @@
 import { ANNOTATIONS } from '../core/group.js';
 import { MIGRATION_ANNOTATIONS } from './names.js';
 import type { Migration, MigrationCondition } from './schema.js';
-import type { EndPhase } from './stages.js';
-import type { Operation } from './voucher.js';
+import type { MigrationEndPhase } from './stages.js';
+import type { MigrationOperation } from './voucher.js';
 
 /** The run of one epoch. */
-export interface RunRecord {
+export interface MigrationRunRecord {
   /** UID of the migration that the record was written for. A restored copy has a different UID. */
   uid: string;
   epoch: number;
-  operation: Operation;
+  operation: MigrationOperation;
   from: string;
   to: string;
   /** The phase that the migration returns to when a later epoch ends. */
-  endsIn?: EndPhase;
+  endsIn?: MigrationEndPhase;
   /** Absent until the start is confirmed, as are the Temporal cluster and namespace IDs. */
   runId?: string;
   clusterId?: string;
@@ -36,16 +36,16 @@ export const RECORD_ANNOTATIONS = [
   MIGRATION_ANNOTATIONS.epoch,
 ] as const;
 
-export const conditionOf = (
+export const findMigrationCondition = (
   { status }: Pick<Migration, 'status'>,
   type: string,
 ): MigrationCondition | undefined => status?.conditions?.find((condition) => condition.type === type);
 
 /** Builds the condition that stores a record. */
-export function recordCondition({
+export function buildRunRecordCondition({
   operation,
   ...fields
-}: RunRecord): Pick<MigrationCondition, 'type' | 'status' | 'reason' | 'message'> {
+}: MigrationRunRecord): Pick<MigrationCondition, 'type' | 'status' | 'reason' | 'message'> {
   const pairs = Object.entries(fields).flatMap(([key, value]) =>
     value === undefined ? [] : [`${key}=${value}`],
   );
@@ -55,13 +55,17 @@ export function recordCondition({
 /**
  * Reads a migration's run record. Returns undefined before the migration starts, and for a copy of another migration.
  */
-export function recordOf(migration: Migration): RunRecord | undefined {
-  const condition = conditionOf(migration, TYPE);
-  if (condition === undefined) return repeatedRecord(migration);
+export function readMigrationRunRecord(migration: Migration): MigrationRunRecord | undefined {
+  const condition = findMigrationCondition(migration, TYPE);
+  if (condition === undefined) return readRecordFromAnnotations(migration);
   const fields = Object.fromEntries(
     condition.message.split(' ').map((pair) => pair.split('=') as [string, string]),
   );
-  const record = { ...fields, epoch: Number(fields.epoch), operation: condition.reason } as RunRecord;
+  const record = {
+    ...fields,
+    epoch: Number(fields.epoch),
+    operation: condition.reason,
+  } as MigrationRunRecord;
   return record.uid === migration.metadata.uid && record.epoch >= 1 ? record : undefined;
 }
 
@@ -70,7 +74,7 @@ export function recordOf(migration: Migration): RunRecord | undefined {
  * users who cannot write status cannot make a migration appear to be running. The operation is inferred, because it
  * matters only for starting the run, which has already happened.
  */
-function repeatedRecord({ metadata, spec, status }: Migration): RunRecord | undefined {
+function readRecordFromAnnotations({ metadata, spec, status }: Migration): MigrationRunRecord | undefined {
   const { uid, annotations = {} } = metadata;
   const phase = status?.phase ?? 'Pending';
   if (phase === 'Pending' || uid === undefined || annotations[ANNOTATIONS.stamp] !== uid) return undefined;

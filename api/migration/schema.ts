@@ -1,7 +1,7 @@
 /** Exactly the fields of Global Hub's kind (M1.1). Further constraints are in `validate.ts`. */
 import { z } from 'zod';
 import { cel, conditionSchema, time, type KubernetesObject } from '../core/schema.js';
-import { PHASES } from './stages.js';
+import { MIGRATION_PHASES } from './stages.js';
 
 export const migrationSpecSchema = z
   .object({
@@ -44,7 +44,7 @@ const migrationConditionSchema = conditionSchema
 
 export const migrationStatusSchema = z
   .object({
-    phase: z.enum(PHASES).optional().describe('Current phase of the migration.'),
+    phase: z.enum(MIGRATION_PHASES).optional().describe('Current phase of the migration.'),
     conditions: z
       .array(migrationConditionSchema)
       .optional()

@@ -1,7 +1,7 @@
 /** Migration phases, their conditions, and per-cluster results (M1.4, M1.5, M1.7). */
 
 /** In the order in which a migration passes through them. */
-export const PHASES = [
+export const MIGRATION_PHASES = [
   'Pending',
   'Validating',
   'Initializing',
@@ -12,13 +12,13 @@ export const PHASES = [
   'Completed',
   'Failed',
 ] as const;
-export type Phase = (typeof PHASES)[number];
-export type EndPhase = 'Completed' | 'Failed';
+export type MigrationPhase = (typeof MIGRATION_PHASES)[number];
+export type MigrationEndPhase = 'Completed' | 'Failed';
 /** A phase that does work and has its own condition. */
-export type Stage = Exclude<Phase, EndPhase>;
+export type MigrationStage = Exclude<MigrationPhase, MigrationEndPhase>;
 
 /** Each stage's condition type, and the reason that the condition has when it is True. */
-export const STAGES = {
+export const MIGRATION_STAGES = {
   Pending: { type: 'MigrationStarted', done: 'InstanceStarted' },
   Validating: { type: 'ResourceValidated', done: 'ResourceValidated' },
   Initializing: { type: 'ResourceInitialized', done: 'ResourceInitialized' },
@@ -26,9 +26,9 @@ export const STAGES = {
   Registering: { type: 'ClusterRegistered', done: 'ClusterRegistered' },
   Rollbacking: { type: 'ResourceRolledBack', done: 'ResourceRolledBack' },
   Cleaning: { type: 'ResourceCleaned', done: 'ResourceCleaned' },
-} as const satisfies Record<Stage, { type: string; done: string }>;
+} as const satisfies Record<MigrationStage, { type: string; done: string }>;
 
-export const isEndPhase = (phase: string | undefined): phase is EndPhase =>
+export const isMigrationEndPhase = (phase: string | undefined): phase is MigrationEndPhase =>
   phase === 'Completed' || phase === 'Failed';
 
 /** Reasons for Validating to fail. If several apply, the first in this list is reported (M3.1). */
@@ -42,13 +42,13 @@ export const VALIDATION_REASONS = [
 export type ValidationReason = (typeof VALIDATION_REASONS)[number];
 
 /** Why a stage, a step or a cluster failed. */
-export interface Failure {
+export interface MigrationFailure {
   reason: ValidationReason | 'Error' | 'Timeout' | 'Cancelled';
   message: string;
 }
 
 /** The possible outcomes for a cluster. */
-export const RESULTS = [
+export const CLUSTER_OUTCOMES = [
   'Pending',
   'Migrated',
   'CleanupPending',
@@ -57,12 +57,12 @@ export const RESULTS = [
   'Untouched',
   'Deleted',
 ] as const;
-export type Result = (typeof RESULTS)[number];
+export type ClusterOutcome = (typeof CLUSTER_OUTCOMES)[number];
 
 /** One cluster's entry in the result ConfigMap. */
 export interface ClusterResult {
-  result: Result;
-  stage?: Stage;
+  result: ClusterOutcome;
+  stage?: MigrationStage;
   reason?: string;
   message?: string;
 }
@@ -73,14 +73,16 @@ export type ClusterResults = Record<string, ClusterResult>;
 /** Whether the cluster is on the target. */
 export const hasMoved = ({ result }: ClusterResult): boolean =>
   result === 'Migrated' || result === 'CleanupPending';
-export const isPending = ({ result }: ClusterResult): boolean => result.endsWith('Pending');
+export const hasPendingWork = ({ result }: ClusterResult): boolean => result.endsWith('Pending');
 
-export const namesWhere = (results: ClusterResults, test: (result: ClusterResult) => boolean): string[] =>
-  Object.entries(results).flatMap(([name, result]) => (test(result) ? [name] : []));
+export const clusterNamesWhere = (
+  results: ClusterResults,
+  test: (result: ClusterResult) => boolean,
+): string[] => Object.entries(results).flatMap(([name, result]) => (test(result) ? [name] : []));
 
 const MAX_NAMED = 5;
 
 /** Joins the first five items and appends a count of the rest. */
-export const firstFive = (items: readonly string[], separator = ', '): string =>
+export const formatFirstFive = (items: readonly string[], separator = ', '): string =>
   items.slice(0, MAX_NAMED).join(separator) +
   (items.length > MAX_NAMED ? `${separator}and ${items.length - MAX_NAMED} more` : '');

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { describeProblems, errorsOf } from '../core/problem.js';
 import { validateMigration } from './validate.js';
 
-const GOOD = { from: 'hub-a', to: 'hub-b', includedManagedClusters: ['a'] };
+const VALID_SPEC = { from: 'hub-a', to: 'hub-b', includedManagedClusters: ['a'] };
 const names = (count: number): string[] => Array.from({ length: count }, (_, index) => `c${index}`);
 
 it.each<[string, object]>([
@@ -19,12 +19,12 @@ it.each<[string, object]>([
     { supportedConfigs: { stageTimeout } },
   ]),
 ])('rejects a spec with: %s [M1.3]', (text, change) => {
-  expect(describeProblems(errorsOf(validateMigration({ ...GOOD, ...change })))).toContain(text);
+  expect(describeProblems(errorsOf(validateMigration({ ...VALID_SPEC, ...change })))).toContain(text);
 });
 
 it('only warns about a duplicate cluster, which counts once, and about a short timeout [M1.3]', () => {
   const problems = validateMigration({
-    ...GOOD,
+    ...VALID_SPEC,
     includedManagedClusters: [...names(2000), 'c1'],
     supportedConfigs: { stageTimeout: '1s' },
   });

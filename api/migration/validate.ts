@@ -2,10 +2,10 @@ import { parseDuration } from '../core/duration.js';
 import type { Problem } from '../core/problem.js';
 import { cutText } from '../core/text.js';
 import type { MigrationSpec } from './schema.js';
-import { firstFive } from './stages.js';
+import { formatFirstFive } from './stages.js';
 
 /** Maximum number of clusters in one migration. */
-export const MAX_CLUSTERS = 2000;
+export const MAX_MIGRATION_CLUSTERS = 2000;
 
 const MINUTE_MS = 60_000;
 const MAX_TIMEOUT_MS = 24 * 60 * MINUTE_MS;
@@ -22,7 +22,7 @@ const warning = (path: string, message: string): Problem => ({
   ...error(path, message),
   severity: 'warning',
 });
-const show = (value: string): string => JSON.stringify(cutText(value, 70, '…'));
+const quote = (value: string): string => JSON.stringify(cutText(value, 70, '…'));
 
 /** Returns the errors and warnings for a spec (M1.3). Used by the admission webhook, the bridge and the CLI. */
 export function validateMigration(spec: Partial<MigrationSpec> = {}): Problem[] {
@@ -31,7 +31,7 @@ export function validateMigration(spec: Partial<MigrationSpec> = {}): Problem[] 
     ...checkLabel('spec.from', from),
     ...checkLabel('spec.to', to),
     ...(from === to
-      ? [error('spec.to', `${show(to)} is the same as spec.from; specify two different hubs`)]
+      ? [error('spec.to', `${quote(to)} is the same as spec.from; specify two different hubs`)]
       : []),
     ...checkSelection(spec),
     ...checkTimeout(spec.supportedConfigs?.stageTimeout),
@@ -41,7 +41,7 @@ export function validateMigration(spec: Partial<MigrationSpec> = {}): Problem[] 
 /**
  * Stage timeouts in milliseconds: `switchMs` for stages in which klusterlets switch hubs, and `stageMs` for the rest.
  */
-export function stageTimes(spec: MigrationSpec): { stageMs: number; switchMs: number } {
+export function stageTimeouts(spec: MigrationSpec): { stageMs: number; switchMs: number } {
   const given = parseDuration(spec.supportedConfigs?.stageTimeout ?? '');
   // A klusterlet that missed the flip tries another hub after ten minutes.
   return { stageMs: given ?? 5 * MINUTE_MS, switchMs: given ?? 12 * MINUTE_MS };
@@ -53,7 +53,7 @@ const checkLabel = (path: string, name: string): Problem[] =>
     : [
         error(
           path,
-          `${show(name)} is not a valid cluster name; use 1 to 63 lowercase letters, digits and "-", with no "-" at either end`,
+          `${quote(name)} is not a valid cluster name; use 1 to 63 lowercase letters, digits and "-", with no "-" at either end`,
         ),
       ];
 
@@ -74,21 +74,24 @@ function checkSelection(spec: Partial<MigrationSpec>): Problem[] {
       : [
           error(
             `${path}PlacementRef`,
-            `${show(placement)} is not a valid Placement name; specify the name without a namespace`,
+            `${quote(placement)} is not a valid Placement name; specify the name without a namespace`,
           ),
         ];
   const seen = new Set<string>();
   const repeated = new Set<string>();
   for (const name of names) (seen.has(name) ? repeated : seen).add(name);
-  if (seen.size > MAX_CLUSTERS)
+  if (seen.size > MAX_MIGRATION_CLUSTERS)
     return [
-      error(path, `has ${seen.size} clusters, but at most ${MAX_CLUSTERS} are allowed; split the migration`),
+      error(
+        path,
+        `has ${seen.size} clusters, but at most ${MAX_MIGRATION_CLUSTERS} are allowed; split the migration`,
+      ),
     ];
   return [
     ...names.flatMap((name, index) => checkLabel(`${path}[${index}]`, name)),
     ...(repeated.size === 0
       ? []
-      : [warning(path, `repeats ${firstFive([...repeated].map(show))}; each cluster counts once`)]),
+      : [warning(path, `repeats ${formatFirstFive([...repeated].map(quote))}; each cluster counts once`)]),
   ];
 }
 
@@ -97,8 +100,13 @@ function checkTimeout(text: string | undefined): Problem[] {
   const path = 'spec.supportedConfigs.stageTimeout';
   const ms = parseDuration(text);
   if (ms === undefined || ms < 1000 || ms > MAX_TIMEOUT_MS)
-    return [error(path, `${show(text)} is not a duration from 1s to 24h, such as 90s or 15m`)];
+    return [error(path, `${quote(text)} is not a duration from 1s to 24h, such as 90s or 15m`)];
   return ms < MINUTE_MS
-    ? [warning(path, `${show(text)} is less than a minute; a real klusterlet may need longer to switch hubs`)]
+    ? [
+        warning(
+          path,
+          `${quote(text)} is less than a minute; a real klusterlet may need longer to switch hubs`,
+        ),
+      ]
     : [];
 }

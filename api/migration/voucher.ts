@@ -5,13 +5,13 @@
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '../core/json.js';
 import { isSignedBy, type Signed, type Signer } from '../core/signature.js';
-import type { Links } from './hub-link.js';
+import type { HubLinks } from './hub-link.js';
 import type { MigrationSpec } from './schema.js';
 
-export type Operation = 'Migrate' | 'Rollback' | 'Clean' | 'Preflight';
+export type MigrationOperation = 'Migrate' | 'Rollback' | 'Clean' | 'Preflight';
 
 /** The run that the bridge authorizes. */
-export interface MigrationRun extends Links {
+export interface MigrationRun extends HubLinks {
   /** ID of the Drover installation on the global hub. */
   cluster: string;
   workflowId: string;
@@ -19,7 +19,7 @@ export interface MigrationRun extends Links {
   name: string;
   uid: string;
   epoch: number;
-  operation: Operation;
+  operation: MigrationOperation;
   from: string;
   to: string;
   specDigest: string;
@@ -28,10 +28,10 @@ export interface MigrationRun extends Links {
 }
 
 /** A run, signed by the bridge. */
-export type Voucher = Signed<MigrationRun>;
+export type MigrationToken = Signed<MigrationRun>;
 
 /** A permanent failure that retrying cannot fix (M5.6). The message is safe to show to users. */
-export class Refused extends Error {
+export class MigrationRejectedError extends Error {
   override readonly name = 'Refused';
 }
 
@@ -39,12 +39,15 @@ const PURPOSE = 'migration/voucher';
 const VALID_MS = 30 * 24 * 3_600_000;
 
 /** Returns the SHA-256 digest of a spec, in hex. */
-export const specDigest = (spec: MigrationSpec): string =>
+export const digestMigrationSpec = (spec: MigrationSpec): string =>
   createHash('sha256').update(canonicalJson(spec)).digest('hex');
 
 /** Signs a token for a run, valid for 30 days from `now`. */
-export const issueVoucher = (signer: Signer, run: Omit<MigrationRun, 'expires'>, now: number): Voucher =>
-  signer.sign(PURPOSE, { ...run, expires: now + VALID_MS });
+export const issueMigrationToken = (
+  signer: Signer,
+  run: Omit<MigrationRun, 'expires'>,
+  now: number,
+): MigrationToken => signer.sign(PURPOSE, { ...run, expires: now + VALID_MS });
 
 /**
  * Verifies a signed token and returns its run.
@@ -52,23 +55,23 @@ export const issueVoucher = (signer: Signer, run: Omit<MigrationRun, 'expires'>,
  * @param by.workflowId the workflow that presents the token, as reported by Temporal: the run or one of its batches
  * @throws MigrationRejectedError if the token is missing, forged, expired or issued for another workflow
  */
-export function openVoucher(
-  voucher: Voucher | undefined,
+export function verifyMigrationToken(
+  voucher: MigrationToken | undefined,
   by: { publicKeys: readonly string[]; workflowId: string; now: number },
 ): MigrationRun {
   if (voucher === undefined || !isSignedBy(by.publicKeys, PURPOSE, voucher))
-    throw new Refused(
+    throw new MigrationRejectedError(
       'the task has no token signed by a known key; compare the agent\'s --voucher-keys with "drover migration agents key"',
     );
   const run = voucher.value;
   if (!`${by.workflowId}/`.startsWith(`${run.workflowId}/`))
-    throw new Refused('the signed token is for another workflow');
-  if (by.now > run.expires) throw new Refused('the signed token has expired');
+    throw new MigrationRejectedError('the signed token is for another workflow');
+  if (by.now > run.expires) throw new MigrationRejectedError('the signed token has expired');
   return run;
 }
 
 /** The statements that one party sends to another through the workflow. */
-export interface Statements {
+export interface StatementContents {
   /** From the source: the clusters that the spec selects. */
   selected: string[];
   /** From the global hub: the migration is Validating and may take over these claims (owner UID by cluster name). */
@@ -91,28 +94,33 @@ export interface Statements {
 }
 
 /** A statement bound to one epoch of one migration. `at` is in milliseconds since the Unix epoch. */
-export type Statement<K extends keyof Statements> = Signed<{ at: number; content: Statements[K] }>;
+export type SignedStatement<K extends keyof StatementContents> = Signed<{
+  at: number;
+  content: StatementContents[K];
+}>;
 
-const purposeOf = ({ uid, epoch }: MigrationRun, kind: keyof Statements): string =>
+const statementPurpose = ({ uid, epoch }: MigrationRun, kind: keyof StatementContents): string =>
   `migration/${uid}/${epoch}/${kind}`;
 
-export const makeStatement = <K extends keyof Statements>(
+export const signStatement = <K extends keyof StatementContents>(
   kind: K,
-  content: Statements[K],
+  content: StatementContents[K],
   by: { signer: Signer; run: MigrationRun; now: number },
-): Statement<K> => by.signer.sign(purposeOf(by.run, kind), { at: by.now, content });
+): SignedStatement<K> => by.signer.sign(statementPurpose(by.run, kind), { at: by.now, content });
 
 /**
  * Verifies a statement and returns its content.
  *
  * @throws MigrationRejectedError unless one of the keys signed it as this kind and for this run
  */
-export function readStatement<K extends keyof Statements>(
+export function verifyStatement<K extends keyof StatementContents>(
   kind: K,
-  statement: Statement<K>,
+  statement: SignedStatement<K>,
   of: { publicKeys: readonly string[]; run: MigrationRun },
-): Statements[K] {
-  if (!isSignedBy(of.publicKeys, purposeOf(of.run, kind), statement))
-    throw new Refused(`the statement "${kind}" is not signed by the expected party for this run`);
+): StatementContents[K] {
+  if (!isSignedBy(of.publicKeys, statementPurpose(of.run, kind), statement))
+    throw new MigrationRejectedError(
+      `the statement "${kind}" is not signed by the expected party for this run`,
+    );
   return statement.value.content;
 }

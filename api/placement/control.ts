@@ -3,13 +3,13 @@ import { RAMEN_ANNOTATIONS } from './names.js';
 import type { DRPlacementControl, RamenCondition } from './types.js';
 
 /** Finds a condition on any Ramen object. */
-export const conditionOf = (
+export const findRamenCondition = (
   object: { status?: { conditions?: RamenCondition[] } } | undefined,
   type: string,
 ): RamenCondition | undefined => object?.status?.conditions?.find((condition) => condition.type === type);
 
 /** The cluster where the application was last placed, not counting test failovers. */
-export const homeOf = ({ metadata }: DRPlacementControl): string | undefined =>
+export const primaryClusterOf = ({ metadata }: DRPlacementControl): string | undefined =>
   metadata.annotations?.[RAMEN_ANNOTATIONS.lastCluster];
 
 /** The recorded namespace of the VolumeReplicationGroup (P1.6). */
@@ -17,11 +17,11 @@ export const vrgNamespaceOf = ({ metadata }: DRPlacementControl): string =>
   metadata.annotations?.[RAMEN_ANNOTATIONS.appNamespace] ?? metadata.namespace ?? '';
 
 /** Whether the latest spec has been applied and no operation is in progress. */
-export const isAtRest = (control: DRPlacementControl): boolean =>
+export const isDrpcIdle = (control: DRPlacementControl): boolean =>
   control.status?.observedGeneration === control.metadata.generation &&
   control.status?.progression === 'Completed' &&
-  conditionOf(control, 'Progressing')?.reason === 'Idle' &&
-  conditionOf(control, 'Available')?.status === 'True';
+  findRamenCondition(control, 'Progressing')?.reason === 'Idle' &&
+  findRamenCondition(control, 'Available')?.status === 'True';
 
 /**
  * Separator in the Progressing message, followed by the reason why a spec was rejected while a plan is running. The

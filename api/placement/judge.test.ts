@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { judgeSpec, type Finding, type Neighbour, type Surroundings } from './judge.js';
+import {
+  validateDrpcSpec,
+  type DrpcFinding,
+  type DrpcNeighbor,
+  type DrpcValidationContext,
+} from './judge.js';
 import { RAMEN_ANNOTATIONS } from './names.js';
 import type { DRPlacementControl, DRPolicy, Placement, PlacementDecision } from './types.js';
 
@@ -27,15 +32,15 @@ const placement = (annotations: Record<string, string> = {}): Placement => ({
     annotations: { [RAMEN_ANNOTATIONS.schedulingDisabled]: 'true', ...annotations },
   },
 });
-const decides = (...clusters: string[]): PlacementDecision => ({
+const decisionFor = (...clusters: string[]): PlacementDecision => ({
   metadata: { name: 'where-decision-1' },
   status: { decisions: clusters.map((clusterName) => ({ clusterName, reason: '' })) },
 });
-const retains = (cluster: string): PlacementDecision => ({
+const retainedDecisionFor = (cluster: string): PlacementDecision => ({
   metadata: { name: 'where-decision-1' },
   status: { decisions: [{ clusterName: cluster, reason: 'RetainedForFailover' }] },
 });
-const neighbour = (more: Partial<Neighbour> = {}): Neighbour => ({
+const neighbor = (more: Partial<DrpcNeighbor> = {}): DrpcNeighbor => ({
   namespace: 'other',
   name: 'web',
   vrgNamespace: 'other',
@@ -43,7 +48,7 @@ const neighbour = (more: Partial<Neighbour> = {}): Neighbour => ({
   protectedNamespaces: [],
   ...more,
 });
-const around = (more: Partial<Surroundings> = {}): Surroundings => ({
+const contextWith = (more: Partial<DrpcValidationContext> = {}): DrpcValidationContext => ({
   isDeployed: false,
   vrgNamespace: 'shop',
   policy: policy(),
@@ -53,16 +58,16 @@ const around = (more: Partial<Surroundings> = {}): Surroundings => ({
   hasPlacementRule: false,
   decisions: [],
   works: [],
-  neighbours: [],
+  neighbors: [],
   opsNamespace: { kind: 'read', name: 'ramen-ops' },
   unsupported: {},
   ...more,
 });
-const without = (...keys: (keyof Surroundings)[]): Surroundings =>
+const without = (...keys: (keyof DrpcValidationContext)[]): DrpcValidationContext =>
   Object.fromEntries(
-    Object.entries(around()).filter(([key]) => !keys.includes(key as keyof Surroundings)),
-  ) as unknown as Surroundings;
-const said = (findings: Finding[]): string[] =>
+    Object.entries(contextWith()).filter(([key]) => !keys.includes(key as keyof DrpcValidationContext)),
+  ) as unknown as DrpcValidationContext;
+const formatFindings = (findings: DrpcFinding[]): string[] =>
   findings.map((found) => `${found.kind}${'reason' in found ? ` ${found.reason}` : ''}: ${found.message}`);
 const failover = { action: 'Failover', failoverCluster: 'west' } as const;
 const works = (deletionTimestamp?: string, uid = 'u0') => [
@@ -75,23 +80,28 @@ const discovered = (protectedNamespaces?: string[]): DRPlacementControl => {
   const { metadata, spec } = drpc(protectedNamespaces === undefined ? {} : { protectedNamespaces });
   return { metadata: { ...metadata, namespace: 'ramen-ops' }, spec };
 };
-const inOps: Partial<Surroundings> = { vrgNamespace: 'ramen-ops' };
+const inOps: Partial<DrpcValidationContext> = { vrgNamespace: 'ramen-ops' };
 
 describe('a DRPlacementControl', () => {
   it('has no findings if it is valid [P2.1] [P2.2] [P2.9]', () => {
-    expect(judgeSpec(drpc(), around())).toEqual([]);
-    expect(judgeSpec(drpc(), around({ decisions: [decides('east')] }))).toEqual([]);
-    expect(judgeSpec(drpc(failover), around({ isDeployed: true, decisions: [retains('east')] }))).toEqual([]);
-    expect(judgeSpec(discovered(['a']), around(inOps))).toEqual([]);
-    expect(judgeSpec(drpc(), around({ works: works(undefined) }))).toEqual([]);
-    expect(judgeSpec(drpc(), around({ works: works('now', 'u1') }))).toEqual([]);
+    expect(validateDrpcSpec(drpc(), contextWith())).toEqual([]);
+    expect(validateDrpcSpec(drpc(), contextWith({ decisions: [decisionFor('east')] }))).toEqual([]);
+    expect(
+      validateDrpcSpec(
+        drpc(failover),
+        contextWith({ isDeployed: true, decisions: [retainedDecisionFor('east')] }),
+      ),
+    ).toEqual([]);
+    expect(validateDrpcSpec(discovered(['a']), contextWith(inOps))).toEqual([]);
+    expect(validateDrpcSpec(drpc(), contextWith({ works: works(undefined) }))).toEqual([]);
+    expect(validateDrpcSpec(drpc(), contextWith({ works: works('now', 'u1') }))).toEqual([]);
   });
 
-  it.each<[string, DRPlacementControl, Surroundings, RegExp]>([
+  it.each<[string, DRPlacementControl, DrpcValidationContext, RegExp]>([
     [
       'a Placement in another namespace',
       drpc({ placementRef: { name: 'where', namespace: 'bank' } }),
-      around(),
+      contextWith(),
       /^refused Invalid: spec\.placementRef\.namespace "bank": only its own namespace "shop"/,
     ],
     [
@@ -103,7 +113,7 @@ describe('a DRPlacementControl', () => {
     [
       'a PlacementRule',
       drpc({ placementRef: { name: 'where', kind: 'PlacementRule' } }),
-      around(),
+      contextWith(),
       /^refused UnsupportedField: /,
     ],
     [
@@ -115,19 +125,19 @@ describe('a DRPlacementControl', () => {
     [
       'a placementRef of another kind',
       drpc({ placementRef: { name: 'where', kind: 'Pod' } }),
-      around(),
+      contextWith(),
       /kind "Pod": only Placement/,
     ],
     [
       'a Placement that the hub schedules',
       drpc(),
-      around({ placement: placement({ [RAMEN_ANNOTATIONS.schedulingDisabled]: 'false' }) }),
+      contextWith({ placement: placement({ [RAMEN_ANNOTATIONS.schedulingDisabled]: 'false' }) }),
       /annotate it with .*scheduling-disable: "true"/,
     ],
     [
       'a Placement that belongs to another DRPlacementControl',
       drpc(),
-      around({
+      contextWith({
         placement: placement({
           [RAMEN_ANNOTATIONS.drpcName]: 'api',
           [RAMEN_ANNOTATIONS.drpcNamespace]: 'shop',
@@ -138,136 +148,136 @@ describe('a DRPlacementControl', () => {
     [
       'a Placement with two decisions',
       drpc(),
-      around({ decisions: [decides('east', 'west')] }),
+      contextWith({ decisions: [decisionFor('east', 'west')] }),
       /^refused PlacementConflict: .*east and west/,
     ],
     [
       'a Placement with two PlacementDecisions',
       drpc(),
-      around({ decisions: [decides(), decides()] }),
+      contextWith({ decisions: [decisionFor(), decisionFor()] }),
       /2 PlacementDecisions: only one is allowed/,
     ],
     [
       'a cluster that is not in the policy',
       drpc({ preferredCluster: 'north' }),
-      around(),
+      contextWith(),
       /spec\.preferredCluster "north": must be one of east, west/,
     ],
     [
       'no cluster to deploy to',
       drpc({ preferredCluster: '' }),
-      around(),
+      contextWith(),
       /spec\.preferredCluster is empty: the first deploy needs one of east, west/,
     ],
     [
       'no cluster to relocate to',
       drpc({ action: 'Relocate', preferredCluster: '' }),
-      around({ isDeployed: true }),
+      contextWith({ isDeployed: true }),
       /is empty: Relocate needs/,
     ],
     [
       'no cluster to fail over to',
       drpc({ action: 'Failover' }),
-      around({ isDeployed: true }),
+      contextWith({ isDeployed: true }),
       /spec\.failoverCluster is empty: Failover needs one of east, west/,
     ],
     [
       'a failover to a cluster that is not in the policy',
       drpc({ action: 'Failover', failoverCluster: 'north' }),
-      around({ isDeployed: true }),
+      contextWith({ isDeployed: true }),
       /spec\.failoverCluster "north"/,
     ],
     [
       'a Placement that selects another cluster',
       drpc(),
-      around({ decisions: [decides('west')] }),
+      contextWith({ decisions: [decisionFor('west')] }),
       /^refused PlacementConflict: .*already selects "west"/,
     ],
     [
       'a foreign namespace',
       drpc({}, { [RAMEN_ANNOTATIONS.appNamespace]: 'bank' }),
-      around(),
+      contextWith(),
       /^refused ForeignNamespace: .*"bank": only "shop" is allowed/,
     ],
     [
       'dryRun with Relocate',
       drpc({ action: 'Relocate', dryRun: true }),
-      around({ isDeployed: true }),
+      contextWith({ isDeployed: true }),
       /dryRun is only valid with action Failover/,
     ],
     [
       'a test failover to the primary cluster',
       drpc({ ...failover, dryRun: true }),
-      around({ isDeployed: true, home: 'west' }),
+      contextWith({ isDeployed: true, home: 'west' }),
       /a test failover must target the other cluster/,
     ],
     [
       'a test failover on shared storage',
       drpc({ ...failover, dryRun: true }),
-      around({ isDeployed: true, isMetro: true }),
+      contextWith({ isDeployed: true, isMetro: true }),
       /second writer/,
     ],
     [
       'protectedNamespaces outside ramenOpsNamespace',
       drpc({ protectedNamespaces: ['a'] }),
-      around(),
+      contextWith(),
       /only allowed in ramenOpsNamespace "ramen-ops", not in "shop"/,
     ],
     [
       'missing protectedNamespaces in ramenOpsNamespace',
       discovered(),
-      around(inOps),
+      contextWith(inOps),
       /protectedNamespaces is empty/,
     ],
     [
       'protectedNamespaces that include ramenOpsNamespace',
       discovered(['ramen-ops']),
-      around(inOps),
+      contextWith(inOps),
       /must not include ramenOpsNamespace/,
     ],
     [
       'a namespace that another DRPlacementControl protects',
       discovered(['a', 'b']),
-      around({
+      contextWith({
         ...inOps,
-        neighbours: [neighbour({ namespace: 'ramen-ops', name: 'api', protectedNamespaces: ['b'] })],
+        neighbors: [neighbor({ namespace: 'ramen-ops', name: 'api', protectedNamespaces: ['b'] })],
       }),
       /"ramen-ops\/api" already protects b/,
     ],
     [
       'an unsupported replication method',
       drpc(),
-      around({ unsupported: { east: 'volumes of VolSync' } }),
+      contextWith({ unsupported: { east: 'volumes of VolSync' } }),
       /^refused UnsupportedField: .*east uses a feature that Drover does not support: volumes of VolSync/,
     ],
     [
       'a name that is too long',
       { ...drpc(), metadata: { ...drpc().metadata, name: 'w'.repeat(242) } },
-      around(),
+      contextWith(),
       /would be 254 characters long; the limit is 253/,
     ],
     [
       'a VRG that another DRPlacementControl owns',
       drpc(),
-      around({ neighbours: [neighbour({ vrgNamespace: 'shop' })] }),
+      contextWith({ neighbors: [neighbor({ vrgNamespace: 'shop' })] }),
       /^refused VrgConflict: "other\/web" already owns .*"shop\/web"/,
     ],
     [
       'a ManifestWork left by an earlier DRPlacementControl',
       drpc(),
-      around({ works: works('now') }),
+      contextWith({ works: works('now') }),
       /^refused LeftBehind: ManifestWork "west\/web-shop-vrg-mw"/,
     ],
   ])(
     'is rejected for %s [P2.1] [P2.3] [P2.4] [P2.5] [P2.6] [P2.7] [P2.8] [P2.9]',
-    (_, object, surroundings, words) => {
-      const findings = said(judgeSpec(object, surroundings));
+    (_, object, context, pattern) => {
+      const findings = formatFindings(validateDrpcSpec(object, context));
       expect(findings).toHaveLength(1);
-      expect(findings[0]).toMatch(words);
+      expect(findings[0]).toMatch(pattern);
     },
   );
 
-  it.each<[string, Surroundings, RegExp]>([
+  it.each<[string, DrpcValidationContext, RegExp]>([
     [
       'a missing DRPolicy',
       without('policy'),
@@ -275,30 +285,30 @@ describe('a DRPlacementControl', () => {
     ],
     [
       'a DRPolicy that is being deleted',
-      around({ policy: policy({ deletionTimestamp: 'now' }) }),
+      contextWith({ policy: policy({ deletionTimestamp: 'now' }) }),
       /^awaited: .*is being deleted/,
     ],
     [
       'a DRPolicy that is not Validated',
-      around({ policy: policy({}, false) }),
+      contextWith({ policy: policy({}, false) }),
       /^awaited: .*not Validated yet: why/,
     ],
-    ['a missing DRCluster', around({ drClusters: [] }), /^awaited: DRCluster "east"/],
+    ['a missing DRCluster', contextWith({ drClusters: [] }), /^awaited: DRCluster "east"/],
   ])(
     'waits on %s before its first deploy, and afterwards only on a missing DRPolicy',
-    (_, surroundings, words) => {
-      expect(said(judgeSpec(drpc(), surroundings))).toEqual([expect.stringMatching(words)]);
-      const later = judgeSpec(drpc(failover), { ...surroundings, isDeployed: true });
-      expect(later.map(({ kind }) => kind)).toEqual(surroundings.policy === undefined ? ['awaited'] : []);
+    (_, context, pattern) => {
+      expect(formatFindings(validateDrpcSpec(drpc(), context))).toEqual([expect.stringMatching(pattern)]);
+      const later = validateDrpcSpec(drpc(failover), { ...context, isDeployed: true });
+      expect(later.map(({ kind }) => kind)).toEqual(context.policy === undefined ? ['awaited'] : []);
     },
   );
 
   it('waits for the Ramen config only if it needs it [P2.7]', () => {
     const opsNamespace = { kind: 'unread', message: 'no ConfigMap' } as const;
-    expect(judgeSpec(drpc(), around({ opsNamespace }))).toEqual([]);
-    expect(said(judgeSpec(drpc({ protectedNamespaces: ['a'] }), around({ opsNamespace })))).toEqual([
-      'awaited: no ConfigMap',
-    ]);
+    expect(validateDrpcSpec(drpc(), contextWith({ opsNamespace }))).toEqual([]);
+    expect(
+      formatFindings(validateDrpcSpec(drpc({ protectedNamespaces: ['a'] }), contextWith({ opsNamespace }))),
+    ).toEqual(['awaited: no ConfigMap']);
   });
 
   it('gets a warning for fields that are accepted but ignored or unchecked [P2.3] [P2.8]', () => {
@@ -306,27 +316,27 @@ describe('a DRPlacementControl', () => {
       ...drpc({ preferredCluster: 'west' }),
       status: { preferredDecision: { clusterName: 'east' } },
     };
-    expect(said(judgeSpec(moved, around({ isDeployed: true, home: 'east' })))).toEqual([
+    expect(formatFindings(validateDrpcSpec(moved, contextWith({ isDeployed: true, home: 'east' })))).toEqual([
       expect.stringMatching(/^warning PreferredClusterIgnored: .*"west" has no effect/),
     ]);
     const recipe = drpc({ kubeObjectProtection: { recipeRef: { name: 'db' } } });
-    expect(said(judgeSpec(recipe, around()))).toEqual([
+    expect(formatFindings(validateDrpcSpec(recipe, contextWith()))).toEqual([
       expect.stringMatching(/^warning RecipeNotChecked: Recipe "db"/),
     ]);
   });
 
   it('is not blocked by a tenant that lists the same protectedNamespaces [P2.7]', () => {
     expect(
-      judgeSpec(
+      validateDrpcSpec(
         discovered(['a']),
-        around({ ...inOps, neighbours: [neighbour({ protectedNamespaces: ['a'] })] }),
+        contextWith({ ...inOps, neighbors: [neighbor({ protectedNamespaces: ['a'] })] }),
       ),
     ).toEqual([]);
   });
 
   it('can share names with a DRPlacementControl on other clusters [P2.7] [P2.9]', () => {
-    const far = neighbour({ clusters: ['north', 'south'], vrgNamespace: 'shop', protectedNamespaces: ['a'] });
-    expect(judgeSpec(drpc(), around({ neighbours: [far] }))).toEqual([]);
-    expect(judgeSpec(discovered(['a']), around({ ...inOps, neighbours: [far] }))).toEqual([]);
+    const far = neighbor({ clusters: ['north', 'south'], vrgNamespace: 'shop', protectedNamespaces: ['a'] });
+    expect(validateDrpcSpec(drpc(), contextWith({ neighbors: [far] }))).toEqual([]);
+    expect(validateDrpcSpec(discovered(['a']), contextWith({ ...inOps, neighbors: [far] }))).toEqual([]);
   });
 });

@@ -2,8 +2,14 @@
  * Validates the spec of a DRPlacementControl (P2). Pure, so that admission and the workflow can report the same result.
  */
 import { vrgNamespaceOf } from './control.js';
-import { otherOwnerOf } from './managed-objects.js';
-import { RAMEN_ANNOTATIONS, RETAINED, namespaceWorkName, viewName, workName } from './names.js';
+import { findOtherWorkOwner } from './managed-objects.js';
+import {
+  RAMEN_ANNOTATIONS,
+  RETAINED_FOR_FAILOVER,
+  namespaceWorkName,
+  vrgViewName,
+  vrgWorkName,
+} from './names.js';
 import type {
   DRCluster,
   DRPlacementControl,
@@ -14,7 +20,7 @@ import type {
 } from './types.js';
 
 /** Another DRPlacementControl on the same hub. */
-export interface Neighbour {
+export interface DrpcNeighbor {
   namespace: string;
   name: string;
   /** Namespace of its VRG on the managed clusters. */
@@ -24,7 +30,7 @@ export interface Neighbour {
 }
 
 /** The objects and state that a DRPlacementControl is validated against. */
-export interface Surroundings {
+export interface DrpcValidationContext {
   /** Whether it has been deployed before. If so, the policy and clusters only need to exist (P2.2). */
   isDeployed: boolean;
   /** The last confirmed primary cluster. */
@@ -44,14 +50,14 @@ export interface Surroundings {
   decisions: readonly PlacementDecision[];
   /** The ManifestWorks with the VRG's name on both clusters. */
   works: readonly ManifestWork[];
-  neighbours: readonly Neighbour[];
+  neighbors: readonly DrpcNeighbor[];
   /** `ramenOpsNamespace` from the Ramen config; `unread` if the config cannot be read. */
   opsNamespace: { kind: 'read'; name?: string } | { kind: 'unread'; message: string };
   /** By cluster, the feature of its VRG that Drover does not support (P2.8). */
   unsupported: Readonly<Record<string, string>>;
 }
 
-export type RefusalReason =
+export type DrpcRejectionReason =
   | 'Invalid'
   | 'UnsupportedField'
   | 'PlacementConflict'
@@ -60,49 +66,52 @@ export type RefusalReason =
   | 'LeftBehind';
 
 /** A validation result. `message` gives the field path, the value and the allowed values. */
-export type Finding =
-  | { kind: 'refused'; reason: RefusalReason; message: string }
+export type DrpcFinding =
+  | { kind: 'refused'; reason: DrpcRejectionReason; message: string }
   | { kind: 'awaited'; message: string }
   | { kind: 'warning'; reason: 'PreferredClusterIgnored' | 'RecipeNotChecked'; message: string };
 
-const LONGEST_NAME = 253;
+const MAX_NAME_LENGTH = 253;
 
 /**
  * Validates a DRPlacementControl.
  *
  * @returns all findings, in the order of P2. The spec is accepted if none is `refused` or `awaited`.
  */
-export function judgeSpec(drpc: DRPlacementControl, around: Surroundings): Finding[] {
-  const asked = askedOf(drpc, around);
+export function validateDrpcSpec(drpc: DRPlacementControl, context: DrpcValidationContext): DrpcFinding[] {
+  const requested = requestedClusterOf(drpc, context);
   return [
-    ...placementRef(drpc, around),
-    ...policyRef(drpc, around),
-    ...clusterOf(asked),
-    ...firstDeploy(drpc, around),
-    ...foreignNamespace(drpc, around),
-    ...dryRun(drpc, around),
-    ...protectedNamespaces(drpc, around),
-    ...unsupported(drpc, around),
-    ...names(drpc, around),
-    ...ignored(drpc, around),
+    ...checkPlacementRef(drpc, context),
+    ...checkPolicyRef(drpc, context),
+    ...checkRequestedCluster(requested),
+    ...checkFirstDeploy(drpc, context),
+    ...checkForeignNamespace(drpc, context),
+    ...checkDryRun(drpc, context),
+    ...checkProtectedNamespaces(drpc, context),
+    ...checkUnsupported(drpc, context),
+    ...checkNames(drpc, context),
+    ...checkIgnoredPreferredCluster(drpc, context),
   ];
 }
 
 /** Validates only what a change to another object cannot fix: the requested cluster and `dryRun` (P2.3, P2.4, P2.6). */
-export const judgeRequest = (drpc: DRPlacementControl, around: Surroundings): Finding[] => [
-  ...clusterOf(askedOf(drpc, around)),
-  ...dryRun(drpc, around),
+export const validateDrpcRequest = (
+  drpc: DRPlacementControl,
+  context: DrpcValidationContext,
+): DrpcFinding[] => [
+  ...checkRequestedCluster(requestedClusterOf(drpc, context)),
+  ...checkDryRun(drpc, context),
 ];
 
 /**
  * Returns the DRPlacementControls that are older than `self`. In a conflict the newer one is rejected, so it never
  * blocks an older one.
  */
-export function neighboursOf(
+export function findDrpcNeighbors(
   self: DRPlacementControl,
   controls: readonly DRPlacementControl[],
   policies: readonly DRPolicy[],
-): Neighbour[] {
+): DrpcNeighbor[] {
   const clustersOf = new Map(policies.map(({ metadata, spec }) => [metadata.name, spec.drClusters]));
   const rankOf = ({ metadata }: DRPlacementControl): string =>
     `${metadata.creationTimestamp ?? 'new'} ${metadata.namespace ?? ''}/${metadata.name}`;
@@ -117,36 +126,36 @@ export function neighboursOf(
     }));
 }
 
-const refused = (message: string, reason: RefusalReason = 'Invalid'): Finding => ({
+const refused = (message: string, reason: DrpcRejectionReason = 'Invalid'): DrpcFinding => ({
   kind: 'refused',
   reason,
   message,
 });
-const awaited = (message: string): Finding => ({ kind: 'awaited', message });
+const awaited = (message: string): DrpcFinding => ({ kind: 'awaited', message });
 const ownNamespace = ({ metadata }: DRPlacementControl): string => metadata.namespace ?? '';
 
 /** P2.1. */
-function placementRef(drpc: DRPlacementControl, around: Surroundings): Finding[] {
+function checkPlacementRef(drpc: DRPlacementControl, context: DrpcValidationContext): DrpcFinding[] {
   const { name = '', namespace, kind = 'Placement' } = drpc.spec.placementRef;
   const own = ownNamespace(drpc);
   if (namespace !== undefined && namespace !== '' && namespace !== own)
     return [
       refused(`spec.placementRef.namespace "${namespace}": only its own namespace "${own}" is allowed`),
     ];
-  if (kind === 'PlacementRule' || (around.placement === undefined && around.hasPlacementRule))
+  if (kind === 'PlacementRule' || (context.placement === undefined && context.hasPlacementRule))
     return [refused(`spec.placementRef "${name}" is a PlacementRule: use a Placement`, 'UnsupportedField')];
   if (kind !== 'Placement' && kind !== '')
     return [refused(`spec.placementRef.kind "${kind}": only Placement is allowed`)];
-  if (around.placement === undefined)
+  if (context.placement === undefined)
     return [refused(`spec.placementRef.name "${name}": no such Placement in namespace "${own}"`)];
-  return placementItself(drpc, around.placement, around);
+  return checkPlacement(drpc, context.placement, context);
 }
 
-function placementItself(
+function checkPlacement(
   drpc: DRPlacementControl,
   { metadata }: Placement,
-  { decisions, isDeployed }: Surroundings,
-): Finding[] {
+  { decisions, isDeployed }: DrpcValidationContext,
+): DrpcFinding[] {
   const annotations = metadata.annotations ?? {};
   const disabled = annotations[RAMEN_ANNOTATIONS.schedulingDisabled];
   if (disabled === undefined || disabled === 'false')
@@ -175,7 +184,7 @@ function placementItself(
         'PlacementConflict',
       ),
     ];
-  const selected = selectedBy(decisions);
+  const selected = selectedClusters(decisions);
   return selected.length > 1
     ? [
         refused(
@@ -186,16 +195,16 @@ function placementItself(
     : [];
 }
 
-const selectedBy = (decisions: readonly PlacementDecision[]): string[] =>
+const selectedClusters = (decisions: readonly PlacementDecision[]): string[] =>
   decisions
     .flatMap(({ status }) => status?.decisions ?? [])
-    .filter(({ reason }) => reason !== RETAINED)
+    .filter(({ reason }) => reason !== RETAINED_FOR_FAILOVER)
     .map(({ clusterName }) => clusterName);
 
 /** P2.2. */
-function policyRef({ spec }: DRPlacementControl, around: Surroundings): Finding[] {
+function checkPolicyRef({ spec }: DRPlacementControl, context: DrpcValidationContext): DrpcFinding[] {
   const name = spec.drPolicyRef.name ?? '';
-  const { policy, drClusters, isDeployed } = around;
+  const { policy, drClusters, isDeployed } = context;
   if (policy === undefined)
     return [awaited(`DRPolicy "${name}" does not exist (drpolicies.ramendr.openshift.io)`)];
   const missing = policy.spec.drClusters.find(
@@ -216,7 +225,7 @@ function policyRef({ spec }: DRPlacementControl, around: Surroundings): Finding[
       ];
 }
 
-interface Asked {
+interface RequestedCluster {
   path: 'spec.preferredCluster' | 'spec.failoverCluster';
   value: string;
   for: string;
@@ -225,7 +234,10 @@ interface Asked {
 }
 
 /** Returns the cluster that the spec requests, if any. */
-function askedOf({ spec }: DRPlacementControl, { policy, isDeployed }: Surroundings): Asked | undefined {
+function requestedClusterOf(
+  { spec }: DRPlacementControl,
+  { policy, isDeployed }: DrpcValidationContext,
+): RequestedCluster | undefined {
   const allowed = policy?.spec.drClusters;
   switch (spec.action) {
     case 'Failover':
@@ -245,24 +257,24 @@ function askedOf({ spec }: DRPlacementControl, { policy, isDeployed }: Surroundi
 }
 
 /** P2.3, P2.4. */
-function clusterOf(asked: Asked | undefined): Finding[] {
-  if (asked?.allowed === undefined) return [];
-  const { path, value, allowed } = asked;
+function checkRequestedCluster(requested: RequestedCluster | undefined): DrpcFinding[] {
+  if (requested?.allowed === undefined) return [];
+  const { path, value, allowed } = requested;
   if (allowed.includes(value)) return [];
   const choice = `one of ${allowed.join(', ')}`;
   return [
     refused(
       value === ''
-        ? `${path} is empty: ${asked.for} needs ${choice}`
+        ? `${path} is empty: ${requested.for} needs ${choice}`
         : `${path} "${value}": must be ${choice}`,
     ),
   ];
 }
 
 /** P2.5. */
-function firstDeploy(drpc: DRPlacementControl, around: Surroundings): Finding[] {
-  if (around.isDeployed) return [];
-  const [selected] = selectedBy(around.decisions);
+function checkFirstDeploy(drpc: DRPlacementControl, context: DrpcValidationContext): DrpcFinding[] {
+  if (context.isDeployed) return [];
+  const [selected] = selectedClusters(context.decisions);
   const { preferredCluster = '' } = drpc.spec;
   if (!drpc.spec.action && selected !== undefined && selected !== preferredCluster)
     return [
@@ -275,28 +287,28 @@ function firstDeploy(drpc: DRPlacementControl, around: Surroundings): Finding[] 
 }
 
 /** P1.6, P2.5. */
-function foreignNamespace(drpc: DRPlacementControl, around: Surroundings): Finding[] {
-  if (around.isDeployed) return [];
-  if (around.untrustedDestination !== undefined)
+function checkForeignNamespace(drpc: DRPlacementControl, context: DrpcValidationContext): DrpcFinding[] {
+  if (context.isDeployed) return [];
+  if (context.untrustedDestination !== undefined)
     return [
       refused(
-        `its ApplicationSet deploys to "${around.untrustedDestination}": a different namespace is allowed only if the worker's --gitops-namespaces includes "${ownNamespace(drpc)}"`,
+        `its ApplicationSet deploys to "${context.untrustedDestination}": a different namespace is allowed only if the worker's --gitops-namespaces includes "${ownNamespace(drpc)}"`,
         'ForeignNamespace',
       ),
     ];
-  const said = drpc.metadata.annotations?.[RAMEN_ANNOTATIONS.appNamespace];
-  return said === undefined || said === around.vrgNamespace
+  const annotated = drpc.metadata.annotations?.[RAMEN_ANNOTATIONS.appNamespace];
+  return annotated === undefined || annotated === context.vrgNamespace
     ? []
     : [
         refused(
-          `annotation ${RAMEN_ANNOTATIONS.appNamespace} "${said}": only "${around.vrgNamespace}" is allowed; remove it, or on a restored hub restore its ApplicationSet`,
+          `annotation ${RAMEN_ANNOTATIONS.appNamespace} "${annotated}": only "${context.vrgNamespace}" is allowed; remove it, or on a restored hub restore its ApplicationSet`,
           'ForeignNamespace',
         ),
       ];
 }
 
 /** P2.6. */
-function dryRun({ spec }: DRPlacementControl, { home, isMetro }: Surroundings): Finding[] {
+function checkDryRun({ spec }: DRPlacementControl, { home, isMetro }: DrpcValidationContext): DrpcFinding[] {
   if (spec.dryRun !== true) return [];
   if (spec.action !== 'Failover')
     return [refused(`spec.dryRun is only valid with action Failover, not "${spec.action ?? ''}"`)];
@@ -316,9 +328,9 @@ function dryRun({ spec }: DRPlacementControl, { home, isMetro }: Surroundings): 
 }
 
 /** P2.7. */
-function protectedNamespaces(drpc: DRPlacementControl, around: Surroundings): Finding[] {
+function checkProtectedNamespaces(drpc: DRPlacementControl, context: DrpcValidationContext): DrpcFinding[] {
   const wanted = drpc.spec.protectedNamespaces ?? [];
-  const { opsNamespace } = around;
+  const { opsNamespace } = context;
   if (opsNamespace.kind === 'unread') return wanted.length === 0 ? [] : [awaited(opsNamespace.message)];
   const ops = opsNamespace.name;
   const own = ownNamespace(drpc);
@@ -334,10 +346,10 @@ function protectedNamespaces(drpc: DRPlacementControl, around: Surroundings): Fi
     return [refused(`spec.protectedNamespaces is empty: in "${own}" it must list the namespaces to protect`)];
   if (wanted.includes(own))
     return [refused(`spec.protectedNamespaces must not include ramenOpsNamespace "${own}"`)];
-  const shared = around.neighbours.find(
+  const shared = context.neighbors.find(
     (other) =>
       other.namespace === ops &&
-      isOnCommonCluster(other, around) &&
+      isOnCommonCluster(other, context) &&
       other.protectedNamespaces.some((each) => wanted.includes(each)),
   );
   return shared === undefined
@@ -349,14 +361,14 @@ function protectedNamespaces(drpc: DRPlacementControl, around: Surroundings): Fi
       ];
 }
 
-const isOnCommonCluster = ({ clusters }: Neighbour, { policy }: Surroundings): boolean =>
+const isOnCommonCluster = ({ clusters }: DrpcNeighbor, { policy }: DrpcValidationContext): boolean =>
   policy?.spec.drClusters.some((cluster) => clusters.includes(cluster)) === true;
 
 /** P2.8. */
-function unsupported({ spec }: DRPlacementControl, around: Surroundings): Finding[] {
+function checkUnsupported({ spec }: DRPlacementControl, context: DrpcValidationContext): DrpcFinding[] {
   const recipe = spec.kubeObjectProtection?.recipeRef?.name;
   return [
-    ...Object.entries(around.unsupported).map(([cluster, what]) =>
+    ...Object.entries(context.unsupported).map(([cluster, what]) =>
       refused(
         `the VolumeReplicationGroup on ${cluster} uses a feature that Drover does not support: ${what}`,
         'UnsupportedField',
@@ -375,37 +387,37 @@ function unsupported({ spec }: DRPlacementControl, around: Surroundings): Findin
 }
 
 /** P2.9. */
-function names(drpc: DRPlacementControl, around: Surroundings): Finding[] {
+function checkNames(drpc: DRPlacementControl, context: DrpcValidationContext): DrpcFinding[] {
   const { name, uid } = drpc.metadata;
-  const { vrgNamespace } = around;
-  const long = [workName, namespaceWorkName, viewName]
+  const { vrgNamespace } = context;
+  const long = [vrgWorkName, namespaceWorkName, vrgViewName]
     .map((nameOf) => nameOf(name, vrgNamespace))
-    .find((each) => each.length > LONGEST_NAME);
+    .find((each) => each.length > MAX_NAME_LENGTH);
   if (long !== undefined)
     return [
       refused(
-        `metadata.name: its ManifestWork name would be ${long.length} characters long; the limit is ${LONGEST_NAME}`,
+        `metadata.name: its ManifestWork name would be ${long.length} characters long; the limit is ${MAX_NAME_LENGTH}`,
       ),
     ];
   // `shop/db-prod` and `prod-shop/db` produce the same ManifestWork name.
-  const [twin] = [
-    ...around.works.flatMap((work) => otherOwnerOf(work, drpc.metadata) ?? []),
-    ...around.neighbours
+  const [conflicting] = [
+    ...context.works.flatMap((work) => findOtherWorkOwner(work, drpc.metadata) ?? []),
+    ...context.neighbors
       .filter(
         (other) =>
-          workName(other.name, other.vrgNamespace) === workName(name, vrgNamespace) &&
-          isOnCommonCluster(other, around),
+          vrgWorkName(other.name, other.vrgNamespace) === vrgWorkName(name, vrgNamespace) &&
+          isOnCommonCluster(other, context),
       )
       .map((other) => `${other.namespace}/${other.name}`),
   ];
-  if (twin !== undefined && !around.isDeployed)
+  if (conflicting !== undefined && !context.isDeployed)
     return [
       refused(
-        `"${twin}" already owns the ManifestWork for VolumeReplicationGroup "${vrgNamespace}/${name}"; use another name`,
+        `"${conflicting}" already owns the ManifestWork for VolumeReplicationGroup "${vrgNamespace}/${name}"; use another name`,
         'VrgConflict',
       ),
     ];
-  const left = around.isDeployed ? undefined : around.works.find((work) => isLeftBehind(work, uid));
+  const left = context.isDeployed ? undefined : context.works.find((work) => isLeftBehind(work, uid));
   return left === undefined
     ? []
     : [
@@ -425,10 +437,19 @@ function isLeftBehind({ metadata, spec }: ManifestWork, uid: string | undefined)
 }
 
 /** P2.3: warns about a `preferredCluster` that has no effect. */
-function ignored({ spec, status }: DRPlacementControl, { isDeployed }: Surroundings): Finding[] {
-  const was = status?.preferredDecision?.clusterName;
+function checkIgnoredPreferredCluster(
+  { spec, status }: DRPlacementControl,
+  { isDeployed }: DrpcValidationContext,
+): DrpcFinding[] {
+  const previous = status?.preferredDecision?.clusterName;
   const { preferredCluster = '' } = spec;
-  if (spec.action || !isDeployed || was === undefined || preferredCluster === '' || was === preferredCluster)
+  if (
+    spec.action ||
+    !isDeployed ||
+    previous === undefined ||
+    preferredCluster === '' ||
+    previous === preferredCluster
+  )
     return [];
   return [
     {

@@ -2,11 +2,11 @@
 import { ANNOTATIONS } from '../core/group.js';
 import type { Access, KindDescriptor, PrinterColumn } from '../core/kind-descriptor.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_GROUP, RECORDED_ANNOTATIONS } from './names.js';
-import { clusterSpecSchema, clusterStatusSchema } from './schema/cluster.js';
-import { modeSpecSchema, modeStatusSchema } from './schema/maintenance-mode.js';
-import { controlSpecSchema, controlStatusSchema } from './schema/placement-control.js';
-import { policySpecSchema, policyStatusSchema } from './schema/policy.js';
-import { groupSpecSchema, groupStatusSchema } from './schema/replication-group.js';
+import { drClusterSpecSchema, drClusterStatusSchema } from './schema/cluster.js';
+import { maintenanceModeSpecSchema, maintenanceModeStatusSchema } from './schema/maintenance-mode.js';
+import { drpcSpecSchema, drpcStatusSchema } from './schema/placement-control.js';
+import { ramenPolicySpecSchema, ramenPolicyStatusSchema } from './schema/policy.js';
+import { vrgSpecSchema, vrgStatusSchema } from './schema/replication-group.js';
 
 const column = (name: string, jsonPath: string, description: string): PrinterColumn => ({
   name,
@@ -43,8 +43,8 @@ export const PLACEMENT_KINDS = [
     words: 'placements',
     scope: 'Namespaced',
     description: 'Protects an application and its volumes, and moves them between two clusters.',
-    spec: controlSpecSchema,
-    status: controlStatusSchema,
+    spec: drpcSpecSchema,
+    status: drpcStatusSchema,
     columns: [
       AGE,
       column('preferredCluster', '.spec.preferredCluster', 'Target of deploy and Relocate'),
@@ -79,8 +79,8 @@ export const PLACEMENT_KINDS = [
     words: 'placement-policies',
     scope: 'Cluster',
     description: 'A pair of clusters between which applications move.',
-    spec: policySpecSchema,
-    status: policyStatusSchema,
+    spec: ramenPolicySpecSchema,
+    status: ramenPolicyStatusSchema,
     columns: [AGE, VALIDATED],
     reviewed: false,
     access: ACCESS,
@@ -93,8 +93,8 @@ export const PLACEMENT_KINDS = [
     words: 'drclusters',
     scope: 'Cluster',
     description: 'A managed cluster that takes part in disaster recovery.',
-    spec: clusterSpecSchema,
-    status: clusterStatusSchema,
+    spec: drClusterSpecSchema,
+    status: drClusterStatusSchema,
     columns: [AGE, VALIDATED, column('Phase', '.status.phase', 'Whether it is fenced')],
     reviewed: false,
     access: ACCESS,
@@ -116,8 +116,8 @@ export const MANAGED_KINDS: readonly KindDescriptor[] = [
     scope: 'Namespaced',
     description:
       "The volumes of an application on a managed cluster. Drover writes the spec, and Ramen's cluster operator writes the status.",
-    spec: groupSpecSchema,
-    status: groupStatusSchema,
+    spec: vrgSpecSchema,
+    status: vrgStatusSchema,
     columns: [
       column('desiredState', '.spec.replicationState', 'Replication state that the hub requests'),
       column('currentState', '.status.state', 'Current state of the volumes'),
@@ -134,8 +134,8 @@ export const MANAGED_KINDS: readonly KindDescriptor[] = [
     scope: 'Cluster',
     description:
       'Prepares the storage of a managed cluster for a failover. Drover writes the spec, and the storage provider writes the status.',
-    spec: modeSpecSchema,
-    status: modeStatusSchema,
+    spec: maintenanceModeSpecSchema,
+    status: maintenanceModeStatusSchema,
     columns: [AGE],
     reviewed: false,
     access: [],

@@ -4,14 +4,14 @@
 import { RAMEN_LEASE } from './names.js';
 
 /** The fields of a Lease that Drover reads. */
-export interface Lease {
+export interface RamenLease {
   spec?: { holderIdentity?: string | null; renewTime?: string; leaseDurationSeconds?: number };
 }
 
 /** The duration that OpenShift operators use. It applies if the Lease does not specify one. */
 const DEFAULT_LEASE_SECONDS = 137;
 
-export const leaseKey = (
+export const ramenLeaseKey = (
   namespace: string,
 ): Record<'apiVersion' | 'kind' | 'namespace' | 'name', string> => ({
   apiVersion: 'coordination.k8s.io/v1',
@@ -21,7 +21,7 @@ export const leaseKey = (
 });
 
 /** Whether the Lease is held at `now`, in epoch milliseconds. */
-export function isHeld(lease: Lease | undefined, now: number): boolean {
+export function isRamenLeaseHeld(lease: RamenLease | undefined, now: number): boolean {
   const { holderIdentity, renewTime = '', leaseDurationSeconds = DEFAULT_LEASE_SECONDS } = lease?.spec ?? {};
   return (holderIdentity ?? '') !== '' && Date.parse(renewTime) + leaseDurationSeconds * 1000 > now;
 }

@@ -36,7 +36,7 @@ export function viewState({ status }: ManagedClusterView): ViewState {
 }
 
 /** Whether a managed cluster's agent is reporting. When it is not, its views keep their last results (P3.4). */
-export function isHeard(cluster: ManagedCluster | undefined): boolean {
+export function isManagedClusterAvailable(cluster: ManagedCluster | undefined): boolean {
   const conditions = cluster?.status?.conditions ?? [];
   return conditions.some(({ type, status }) => type === AVAILABLE && status === 'True');
 }
@@ -56,7 +56,7 @@ export function isVrg(value: unknown): value is VolumeReplicationGroup {
 }
 
 /** Returns only the objects in a list, because data written by a managed cluster may have any shape. */
-export const listOf = <T>(value: readonly T[] | undefined): T[] =>
+export const objectsInList = <T>(value: readonly T[] | undefined): T[] =>
   Array.isArray(value) ? (value as T[]).filter((item) => typeof item === 'object' && item !== null) : [];
 
 /** Returns the VRG in a ManifestWork, or undefined if it contains no well-formed one. */
@@ -71,7 +71,7 @@ export function vrgInWork(work: ManifestWork | undefined): VolumeReplicationGrou
 }
 
 /** Returns the DRPlacementControl that owns a ManifestWork, as `namespace/name`, or undefined if that is `own`. */
-export function otherOwnerOf(
+export function findOtherWorkOwner(
   work: ManifestWork | undefined,
   own: { namespace?: string; name: string },
 ): string | undefined {

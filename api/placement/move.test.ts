@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { REFUSED_MEANWHILE } from './control.js';
-import { stateOf, type Move } from './move.js';
+import { moveStateOf, type PlacementMove } from './move.js';
 import { RAMEN_ANNOTATIONS } from './names.js';
 import type { DRPlacementControl } from './types.js';
 
-const TO_WEST: Move = { action: 'Failover', cluster: 'west', dryRun: false };
+const TO_WEST: PlacementMove = { action: 'Failover', cluster: 'west', dryRun: false };
 
 /** By default, the DRPlacementControl is at generation 2, has failed over to west and is cleaning up. */
 const control = ({
@@ -46,7 +46,7 @@ it.each([
   [{ asked: 'east' }, 'Superseded', 'Superseded'],
 ])('a move with %j is %s until Available, and %s until Completed [P15.2]', (given, ...wanted) => {
   const states = (['Available', 'Completed'] as const).map((until) =>
-    stateOf(control(given), TO_WEST, until),
+    moveStateOf(control(given), TO_WEST, until),
   );
   expect(states.map((state) => (state.kind === 'failed' ? state.reason : state.kind))).toEqual(wanted);
 });

@@ -1,39 +1,50 @@
 /** Requests a move of a DRPlacementControl and reads its progress. Shared by the CLI and plan actions. Pure. */
-import { conditionOf, homeOf, isAtRest, REFUSED_MEANWHILE } from './control.js';
+import { findRamenCondition, primaryClusterOf, isDrpcIdle, REFUSED_MEANWHILE } from './control.js';
 import { RAMEN_ANNOTATIONS } from './names.js';
-import { planOf, type PlacementAction } from './recorded-plan.js';
+import { recordedPlanOf, type PlacementAction } from './recorded-plan.js';
 import type { DRPlacementControl, DrpcSpec } from './types.js';
 
 /** The move that a spec requests. Without an action, the application stays where it was deployed. */
-export interface Move {
+export interface PlacementMove {
   action?: PlacementAction;
   cluster: string;
   dryRun: boolean;
 }
 
 /** What to wait for: the application runs on its target (`Available`), or the peer protects it again (`Completed`). */
-export type Until = 'Available' | 'Completed';
+export type MoveWaitCondition = 'Available' | 'Completed';
 
 export type MoveState =
   | { kind: 'done' }
   | { kind: 'moving'; message: string; isStuck: boolean }
   | { kind: 'failed'; reason: 'Refused' | 'WaitForUser' | 'Superseded'; message: string };
 
-export const moveOf = ({ action, failoverCluster, preferredCluster, dryRun = false }: DrpcSpec): Move => ({
+export const moveOf = ({
+  action,
+  failoverCluster,
+  preferredCluster,
+  dryRun = false,
+}: DrpcSpec): PlacementMove => ({
   ...(action !== undefined && action !== '' && { action }),
   cluster: (action === 'Failover' ? failoverCluster : preferredCluster) ?? '',
   dryRun,
 });
 
-export function asksFor(spec: DrpcSpec, { action, cluster, dryRun }: Move): boolean {
-  const asked = moveOf(spec);
+export function requestsMove(spec: DrpcSpec, { action, cluster, dryRun }: PlacementMove): boolean {
+  const requested = moveOf(spec);
   return (
-    asked.action === action && asked.dryRun === dryRun && (action === undefined || asked.cluster === cluster)
+    requested.action === action &&
+    requested.dryRun === dryRun &&
+    (action === undefined || requested.cluster === cluster)
   );
 }
 
 /** Builds the merge patch for `spec` that requests a move. */
-export const specFor = ({ action, cluster, dryRun }: Move): Record<string, string | boolean | null> => ({
+export const buildMovePatch = ({
+  action,
+  cluster,
+  dryRun,
+}: PlacementMove): Record<string, string | boolean | null> => ({
   action: action ?? null,
   dryRun: dryRun || null,
   ...(action === 'Failover' && { failoverCluster: cluster }),
@@ -41,31 +52,35 @@ export const specFor = ({ action, cluster, dryRun }: Move): Record<string, strin
 });
 
 /** Returns the last completed move. Requesting it again ends a test failover (P8.3). */
-export function lastMoveOf(control: DRPlacementControl): Move {
+export function lastMoveOf(control: DRPlacementControl): PlacementMove {
   const action = control.metadata.annotations?.[RAMEN_ANNOTATIONS.lastAction];
   return {
     ...((action === 'Failover' || action === 'Relocate') && { action }),
-    cluster: homeOf(control) ?? '',
+    cluster: primaryClusterOf(control) ?? '',
     dryRun: false,
   };
 }
 
 /** Formats a move, such as `Failover to west`. */
-export const wordsOf = ({ action, cluster, dryRun }: Move): string =>
+export const describeMove = ({ action, cluster, dryRun }: PlacementMove): string =>
   action === undefined ? 'no action' : `${dryRun ? 'a test failover' : action} to ${cluster}`;
 
 /** Determines the progress of a move. A test failover is done once its copy is running. */
-export function stateOf(control: DRPlacementControl, move: Move, until: Until): MoveState {
+export function moveStateOf(
+  control: DRPlacementControl,
+  move: PlacementMove,
+  until: MoveWaitCondition,
+): MoveState {
   const { metadata, spec, status } = control;
-  if (!asksFor(spec, move))
+  if (!requestsMove(spec, move))
     return {
       kind: 'failed',
       reason: 'Superseded',
-      message: `the spec now requests ${wordsOf(moveOf(spec))}`,
+      message: `the spec now requests ${describeMove(moveOf(spec))}`,
     };
-  const available = conditionOf(control, 'Available');
-  const stuck = conditionOf(control, 'Stuck');
-  const progressing = conditionOf(control, 'Progressing')?.message ?? '';
+  const available = findRamenCondition(control, 'Available');
+  const stuck = findRamenCondition(control, 'Stuck');
+  const progressing = findRamenCondition(control, 'Progressing')?.message ?? '';
   const isStuck = stuck?.status === 'True';
   const moving: MoveState = {
     kind: 'moving',
@@ -81,15 +96,17 @@ export function stateOf(control: DRPlacementControl, move: Move, until: Until): 
   const refusal =
     available?.reason === 'ValidationFailed' ? available.message : progressing.split(REFUSED_MEANWHILE)[1];
   if (refusal !== undefined) return { kind: 'failed', reason: 'Refused', message: refusal };
-  if (conditionOf(control, 'Progressing')?.reason === 'Paused')
+  if (findRamenCondition(control, 'Progressing')?.reason === 'Paused')
     return { kind: 'failed', reason: 'WaitForUser', message: progressing };
   if (move.dryRun)
-    return status.progression === 'TestingFailover' && planOf(control)?.target === move.cluster
+    return status.progression === 'TestingFailover' && recordedPlanOf(control)?.target === move.cluster
       ? { kind: 'done' }
       : moving;
   // Available turns True before the workload is placed.
   const isPlaced = status.progression !== 'WaitForReadiness';
-  const isThere = isPlaced && (move.action === undefined || homeOf(control) === move.cluster);
+  const isOnTarget = isPlaced && (move.action === undefined || primaryClusterOf(control) === move.cluster);
   const isAvailable = available?.status === 'True' && available.observedGeneration === metadata.generation;
-  return isThere && (until === 'Available' ? isAvailable : isAtRest(control)) ? { kind: 'done' } : moving;
+  return isOnTarget && (until === 'Available' ? isAvailable : isDrpcIdle(control))
+    ? { kind: 'done' }
+    : moving;
 }

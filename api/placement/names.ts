@@ -36,7 +36,7 @@ export const RAMEN_ANNOTATIONS = {
 } as const;
 
 /** Annotations that are copied from the DRPlacementControl to the VRG. */
-export const COPIED_ANNOTATIONS = [
+export const VRG_COPIED_ANNOTATIONS = [
   `${OWN}/is-cg-enabled`,
   `${OWN}/is-submariner-enabled`,
   `${OWN}/use-volsync-for-pvc-protection`,
@@ -73,7 +73,7 @@ export const RECORDED_ANNOTATIONS: readonly string[] = [
 
 export const DRPC = { apiVersion: RAMEN_API, kind: 'DRPlacementControl' } as const;
 
-export const MODE_STATES = ['Unknown', 'Error', 'Progressing', 'Completed'] as const;
+export const MAINTENANCE_MODE_STATES = ['Unknown', 'Error', 'Progressing', 'Completed'] as const;
 
 export const RAMEN_LABELS = {
   /** Includes the object in hub backups. */
@@ -105,24 +105,24 @@ export const RAMEN_SETTINGS = {
 /** The S3 profile name of a cluster that has no store. */
 export const NO_S3 = 'NoS3';
 /** Reason on the decision that retains the workload on the previous primary cluster. */
-export const RETAINED = 'RetainedForFailover';
+export const RETAINED_FOR_FAILOVER = 'RetainedForFailover';
 
 /** Names of a DRPlacementControl's hub objects (P1.6). A name may have at most 253 characters (P2.9). */
-export const workName = (drpc: string, vrgNamespace: string): string => `${drpc}-${vrgNamespace}-vrg-mw`;
+export const vrgWorkName = (drpc: string, vrgNamespace: string): string => `${drpc}-${vrgNamespace}-vrg-mw`;
 export const namespaceWorkName = (drpc: string, vrgNamespace: string): string =>
   `${drpc}-${vrgNamespace}-ns-mw`;
-export const viewName = (drpc: string, vrgNamespace: string): string => `${drpc}-${vrgNamespace}-vrg-mcv`;
+export const vrgViewName = (drpc: string, vrgNamespace: string): string => `${drpc}-${vrgNamespace}-vrg-mcv`;
 /** Drover uses the first PlacementDecision. */
-export const decisionName = (placement: string, n = 1): string => `${placement}-decision-${n}`;
+export const placementDecisionName = (placement: string, n = 1): string => `${placement}-decision-${n}`;
 export const maintenanceWorkName = (replicationId: string): string => `${replicationId}-mmode-mw`;
 export const maintenanceViewName = (replicationId: string): string => `${replicationId}-mmode-mcv`;
 /** Names for a cluster's NetworkFence, whose hub objects are in the namespace of its peer. */
-export const fenceName = (cluster: string): string => `network-fence-${cluster}`;
+export const networkFenceName = (cluster: string): string => `network-fence-${cluster}`;
 export const fenceWorkName = (cluster: string, peer: string): string => `${cluster}-${peer}-nf-mw`;
 export const fenceViewName = (cluster: string): string => `network-fence-${cluster}-nf-mcv`;
-export const CLUSTER_WORK = 'ramen-dr-cluster';
+export const DR_CLUSTER_WORK_NAME = 'ramen-dr-cluster';
 /** The key of a VRG in an S3 store. */
-export const storeKey = (vrgNamespace: string, drpc: string): string =>
+export const vrgStoreKey = (vrgNamespace: string, drpc: string): string =>
   `${vrgNamespace}/${drpc}/v1alpha1.VolumeReplicationGroup/a`;
 
 /** Phases of a DRPlacementControl, as Ramen defines them. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { protectedOf } from './protected.js';
+import { evaluateVrgProtection } from './protected.js';
 import type { RamenCondition, VolumeReplicationGroup } from './types.js';
 
 const condition = (type: string, more: Partial<RamenCondition> = {}): RamenCondition => ({
@@ -34,7 +34,7 @@ const REGIONAL = { isAsync: true };
 
 describe('the Protected condition', () => {
   it('is true for a primary that passes every check [P10.5]', () => {
-    expect(protectedOf(vrg(), REGIONAL)).toMatchObject({ ok: true, reason: 'Protected' });
+    expect(evaluateVrgProtection(vrg(), REGIONAL)).toMatchObject({ ok: true, reason: 'Protected' });
   });
 
   it("reports the first failing check, in Ramen's order [P10.5]", () => {
@@ -48,15 +48,15 @@ describe('the Protected condition', () => {
     ];
     for (const [index, type] of order.entries()) {
       const broken = Object.fromEntries(order.slice(index).map((each) => [each, bad]));
-      expect(protectedOf(vrg(broken), REGIONAL).message).toBe(`${type}: not yet`);
+      expect(evaluateVrgProtection(vrg(broken), REGIONAL).message).toBe(`${type}: not yet`);
     }
-    expect(protectedOf(vrg({ ClusterDataProtected: bad }), REGIONAL).message).toBe(
+    expect(evaluateVrgProtection(vrg({ ClusterDataProtected: bad }), REGIONAL).message).toBe(
       'ClusterDataProtected: not yet',
     );
   });
 
   it('does not trust a condition from an older generation [P10.5]', () => {
-    expect(protectedOf(vrg({ DataReady: { observedGeneration: 1 } }), REGIONAL)).toEqual({
+    expect(evaluateVrgProtection(vrg({ DataReady: { observedGeneration: 1 } }), REGIONAL)).toEqual({
       ok: false,
       reason: 'Progressing',
       message: 'DataReady is for generation 1',
@@ -65,21 +65,21 @@ describe('the Protected condition', () => {
 
   it('distinguishes an error from work in progress [P10.5]', () => {
     const fault = { ClusterDataProtected: { status: 'False', reason: 'UploadError' } } as const;
-    expect(protectedOf(vrg(fault), REGIONAL)).toMatchObject({ ok: false, reason: 'Error' });
+    expect(evaluateVrgProtection(vrg(fault), REGIONAL)).toMatchObject({ ok: false, reason: 'Error' });
   });
 
   it('requires a volume sync only for asynchronous replication [P10.5]', () => {
     const never = vrg({}, { lastGroupSyncTime: undefined });
-    expect(protectedOf(never, REGIONAL).ok).toBe(false);
-    expect(protectedOf(never, { isAsync: false }).ok).toBe(true);
+    expect(evaluateVrgProtection(never, REGIONAL).ok).toBe(false);
+    expect(evaluateVrgProtection(never, { isAsync: false }).ok).toBe(true);
   });
 
   it('is false until the VRG has a status and reaches its desired state [P10.5]', () => {
-    expect(protectedOf(vrg({}, { observedGeneration: 1 }), REGIONAL).ok).toBe(false);
-    expect(protectedOf(vrg({ DataProtected: {} }, { state: 'Unknown' }), REGIONAL).message).toContain(
-      'is Unknown, not Primary',
-    );
+    expect(evaluateVrgProtection(vrg({}, { observedGeneration: 1 }), REGIONAL).ok).toBe(false);
+    expect(
+      evaluateVrgProtection(vrg({ DataProtected: {} }, { state: 'Unknown' }), REGIONAL).message,
+    ).toContain('is Unknown, not Primary');
     const { status: _, ...bare } = vrg();
-    expect(protectedOf(bare, REGIONAL).ok).toBe(false);
+    expect(evaluateVrgProtection(bare, REGIONAL).ok).toBe(false);
   });
 });

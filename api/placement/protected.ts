@@ -2,11 +2,11 @@
  * Evaluates whether a VRG's application is protected, using Ramen's checks in Ramen's order (P10.5). Pure, so that the
  * bridge and activities agree.
  */
-import { listOf } from './managed-objects.js';
+import { objectsInList } from './managed-objects.js';
 import type { RamenCondition, VolumeReplicationGroup } from './types.js';
 
 /** The Protected condition derived from a VRG. */
-export interface Protection {
+export interface VrgProtection {
   ok: boolean;
   reason: 'Protected' | 'Progressing' | 'Error' | 'Unknown';
   /** The message of the first failing check. */
@@ -14,7 +14,7 @@ export interface Protection {
 }
 
 /** Condition reasons that indicate an error rather than work in progress. */
-const FAULTS = new Set([
+const ERROR_REASONS = new Set([
   'Error',
   'UnknownError',
   'UploadError',
@@ -31,11 +31,14 @@ const FAULTS = new Set([
  * @param options.isAsync whether volumes are replicated on a schedule (Regional DR), in which case a group sync time is
  *   required
  */
-export function protectedOf(vrg: VolumeReplicationGroup, { isAsync }: { isAsync: boolean }): Protection {
+export function evaluateVrgProtection(
+  vrg: VolumeReplicationGroup,
+  { isAsync }: { isAsync: boolean },
+): VrgProtection {
   const { metadata, spec, status } = vrg;
   if (status === undefined) return waiting('the VRG has no status yet');
-  const conditions = listOf(status.conditions);
-  const check = (type: string, isNeeded = true): Protection | undefined => {
+  const conditions = objectsInList(status.conditions);
+  const check = (type: string, isNeeded = true): VrgProtection | undefined => {
     const found = conditions.find((condition) => condition.type === type);
     if (found === undefined) return isNeeded ? waiting(`the VRG has no ${type} condition yet`) : undefined;
     if (found.observedGeneration !== undefined && found.observedGeneration !== metadata.generation)
@@ -50,7 +53,7 @@ export function protectedOf(vrg: VolumeReplicationGroup, { isAsync }: { isAsync:
     check(isPrimary ? 'DataReady' : 'DataProtected') ??
     check('DestinationInfoAvailable', false) ??
     check('NoClusterDataConflict', false) ??
-    atGeneration(vrg) ??
+    checkObservedState(vrg) ??
     (spec.replicationState === 'primary' && isAsync && hasVolumes(vrg) && !status.lastGroupSyncTime
       ? waiting('no volume group has been synchronized yet')
       : undefined) ??
@@ -62,21 +65,21 @@ export function protectedOf(vrg: VolumeReplicationGroup, { isAsync }: { isAsync:
   );
 }
 
-const waiting = (message: string): Protection => ({ ok: false, reason: 'Progressing', message });
+const waiting = (message: string): VrgProtection => ({ ok: false, reason: 'Progressing', message });
 
-function failing({ type, reason, message, status }: RamenCondition): Protection {
+function failing({ type, reason, message, status }: RamenCondition): VrgProtection {
   const text = `${type}: ${message === undefined || message === '' ? reason : message}`;
-  if (FAULTS.has(reason)) return { ok: false, reason: 'Error', message: text };
+  if (ERROR_REASONS.has(reason)) return { ok: false, reason: 'Error', message: text };
   return { ok: false, reason: status === 'Unknown' ? 'Unknown' : 'Progressing', message: text };
 }
 
-function atGeneration({ metadata, spec, status }: VolumeReplicationGroup): Protection | undefined {
+function checkObservedState({ metadata, spec, status }: VolumeReplicationGroup): VrgProtection | undefined {
   if (status?.observedGeneration !== metadata.generation)
     return waiting('the VRG has not observed its latest spec yet');
-  const awaited = spec.replicationState === 'primary' ? 'Primary' : 'Secondary';
-  return status?.state === awaited
+  const expected = spec.replicationState === 'primary' ? 'Primary' : 'Secondary';
+  return status?.state === expected
     ? undefined
-    : waiting(`the VRG is ${status?.state ?? 'in no state yet'}, not ${awaited}`);
+    : waiting(`the VRG is ${status?.state ?? 'in no state yet'}, not ${expected}`);
 }
 
 const hasVolumes = ({ status }: VolumeReplicationGroup): boolean =>

@@ -1,7 +1,7 @@
 /** The plan that the workflow records in the `plan` annotation (P4.1). */
 import { isObject, parseJson } from '../core/json.js';
 import { PLACEMENT_ANNOTATIONS } from './names.js';
-import { MAX_NUMBER } from './token.js';
+import { MAX_TOKEN_NUMBER } from './token.js';
 
 const SEQUENCE_NAMES = [
   'deploy',
@@ -14,13 +14,13 @@ const SEQUENCE_NAMES = [
   'revert',
 ] as const;
 /** Identifies a plan's sequence of steps. The `…Home` variants apply when the target is already the primary cluster. */
-export type SequenceName = (typeof SEQUENCE_NAMES)[number];
+export type PlacementSequenceName = (typeof SEQUENCE_NAMES)[number];
 
 /** The action of a DRPlacementControl. No action means deploy. */
 export type PlacementAction = 'Failover' | 'Relocate';
 
 /** The action of a plan. A Failover with `dryRun` is displayed as `Test`. */
-export type PlanAction = 'Deploy' | PlacementAction;
+export type PlacementPlanAction = 'Deploy' | PlacementAction;
 
 /** The value of the `plan` annotation: JSON of at most 2 KB (P4.1). The workflow's own copy takes precedence. */
 export interface RecordedPlan {
@@ -30,9 +30,9 @@ export interface RecordedPlan {
   plan: number;
   generation: number;
   /** The action that the spec requests. */
-  action: PlanAction;
+  action: PlacementPlanAction;
   /** The steps to run. A relocation whose target is the primary cluster was reversed midway. */
-  sequence: SequenceName;
+  sequence: PlacementSequenceName;
   home: string;
   /** For a deploy, the same as `home`, the primary cluster. */
   target: string;
@@ -58,22 +58,22 @@ export interface PlanBefore {
 const MAX_PLAN_TEXT = 2048;
 
 /** Parses the `plan` annotation. Returns undefined if it is missing, truncated or has numbers out of range (P4.1). */
-export function parsePlan(text: string | undefined): RecordedPlan | undefined {
+export function parseRecordedPlan(text: string | undefined): RecordedPlan | undefined {
   if (text === undefined || text.length > MAX_PLAN_TEXT) return undefined;
-  const said = parseJson(text);
-  if (!isObject(said)) return undefined;
+  const parsed = parseJson(text);
+  if (!isObject(parsed)) return undefined;
   const isNumber = (key: string): boolean => {
-    const value = said[key];
+    const value = parsed[key];
     // Leave room for the workflow that takes over to keep incrementing.
-    return Number.isInteger(value) && (value as number) >= 0 && (value as number) <= MAX_NUMBER / 2;
+    return Number.isInteger(value) && (value as number) >= 0 && (value as number) <= MAX_TOKEN_NUMBER / 2;
   };
-  const { clusters, before, decision, sequence, action, home, target } = said;
-  const isWhole =
-    ['uid', 'home', 'target', 'startedAt'].every((key) => typeof said[key] === 'string') &&
+  const { clusters, before, decision, sequence, action, home, target } = parsed;
+  const isValid =
+    ['uid', 'home', 'target', 'startedAt'].every((key) => typeof parsed[key] === 'string') &&
     ['fence', 'plan', 'generation'].every(isNumber) &&
-    typeof said.dryRun === 'boolean' &&
+    typeof parsed.dryRun === 'boolean' &&
     ['Deploy', 'Failover', 'Relocate'].includes(action as string) &&
-    SEQUENCE_NAMES.includes(sequence as SequenceName) &&
+    SEQUENCE_NAMES.includes(sequence as PlacementSequenceName) &&
     Array.isArray(clusters) &&
     clusters.length === 2 &&
     clusters.every((each) => typeof each === 'string' && each !== '') &&
@@ -85,10 +85,10 @@ export function parsePlan(text: string | undefined): RecordedPlan | undefined {
     Array.isArray(decision.retained) &&
     decision.retained.every((each) => clusters.includes(each)) &&
     (decision.current === null || clusters.includes(decision.current));
-  return isWhole ? (said as unknown as RecordedPlan) : undefined;
+  return isValid ? (parsed as unknown as RecordedPlan) : undefined;
 }
 
 /** Returns the plan recorded on a DRPlacementControl, if it is valid. */
-export const planOf = (
+export const recordedPlanOf = (
   object: { metadata: { annotations?: Record<string, string> } } | undefined,
-): RecordedPlan | undefined => parsePlan(object?.metadata.annotations?.[PLACEMENT_ANNOTATIONS.plan]);
+): RecordedPlan | undefined => parseRecordedPlan(object?.metadata.annotations?.[PLACEMENT_ANNOTATIONS.plan]);

@@ -2,7 +2,7 @@
 import { PLACEMENT_ANNOTATIONS } from './names.js';
 
 /** A request for the workflow. */
-export type StepRequest =
+export type PlacementStepRequest =
   | { verb: 'retry' | 'skip'; plan: number; /** Such as `F5`, or `pause`. */ step: string }
   | { verb: 'abandon'; /** A cluster, or `plan`. */ what: string };
 
@@ -10,11 +10,20 @@ export type StepRequest =
  * A parsed request. `adopt` is handled by the bridge, which starts the next epoch in the Temporal service it is
  * connected to.
  */
-export type ReadRequest = StepRequest | { verb: 'adopt' } | { verb: 'malformed'; message: string };
+export type ParsedPlacementRequest =
+  | PlacementStepRequest
+  | { verb: 'adopt' }
+  | { verb: 'malformed'; message: string };
 
 /** Parses the value of the `resolve` or `abandon` annotation. */
-export function parseRequest({ verb, text }: { verb: string; text: string }): ReadRequest {
-  const malformed = (annotation: string, allowed: string): ReadRequest => ({
+export function parsePlacementRequest({
+  verb,
+  text,
+}: {
+  verb: string;
+  text: string;
+}): ParsedPlacementRequest {
+  const malformed = (annotation: string, allowed: string): ParsedPlacementRequest => ({
     verb: 'malformed',
     message: `annotation ${annotation} is ${JSON.stringify(text.slice(0, 80))}; allowed: ${allowed}`,
   });

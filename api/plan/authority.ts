@@ -21,7 +21,7 @@ export const PLAN_RESOURCE = { group: GROUP, resource: PLURALS.DRPlan } as const
  *
  * @param targetRunMode for a Revert, the `runMode` of the execution being undone
  */
-export function verbsFor(
+export function verbsForExecution(
   { operationType, runMode }: Pick<DRPlanExecutionSpec, 'operationType' | 'runMode'>,
   targetRunMode: string | undefined,
 ): PlanVerb[] {

@@ -31,7 +31,7 @@ const POD_PATHS: Record<string, readonly string[]> = {
   'batch/Job': ['spec', 'template', 'spec'],
 };
 /** Capabilities that containers have by default (Pod Security Standards, baseline). */
-const ORDINARY_CAPABILITIES = new Set([
+const BASELINE_CAPABILITIES = new Set([
   'AUDIT_WRITE',
   'CHOWN',
   'DAC_OVERRIDE',
@@ -56,12 +56,12 @@ const MAX_DEPTH = 64;
 export function findEscalation(object: Record<string, unknown>): EscalationFound | undefined {
   const { apiVersion, kind } = object;
   return typeof apiVersion === 'string' && typeof kind === 'string'
-    ? inspect({ ...object, apiVersion, kind }, '', 0)
+    ? inspectObject({ ...object, apiVersion, kind }, '', 0)
     : undefined;
 }
 
 /** @param at the object's path inside an enclosing object */
-function inspect(
+function inspectObject(
   object: Record<string, unknown> & { apiVersion: string; kind: string },
   at: string,
   depth: number,
@@ -94,17 +94,17 @@ function inspect(
     }
   }
   const path = POD_PATHS[`${group}/${kind}`];
-  if (path !== undefined) return findInPod(dig(object, path), below(at, path.join('.')));
+  if (path !== undefined) return findInPod(getPath(object, path), joinPath(at, path.join('.')));
   return findEmbedded(object, at, depth);
 }
 
 const privileged = (why: string): EscalationFound => ({ class: 'PrivilegedPods', why });
 
-function dig(value: unknown, path: readonly string[]): unknown {
+function getPath(value: unknown, path: readonly string[]): unknown {
   return path.reduce<unknown>((node, key) => (isObject(node) ? node[key] : undefined), value);
 }
 
-const below = (path: string, key: string): string => (path === '' ? key : `${path}.${key}`);
+const joinPath = (path: string, key: string): string => (path === '' ? key : `${path}.${key}`);
 
 /** Other kinds can embed pods and whole objects anywhere. Anything with `containers` is treated as a pod spec. */
 function findEmbedded(value: unknown, path: string, depth: number): EscalationFound | undefined {
@@ -122,7 +122,7 @@ function findEmbedded(value: unknown, path: string, depth: number): EscalationFo
     if (found !== undefined) return found;
   }
   for (const [key, item] of Object.entries(value)) {
-    const found = findWithin(item, below(path, key), depth + 1);
+    const found = findWithin(item, joinPath(path, key), depth + 1);
     if (found !== undefined) return found;
   }
   return undefined;
@@ -138,7 +138,7 @@ function findWithin(value: unknown, path: string, depth: number): EscalationFoun
   // An object reference also has a kind, but no metadata.
   if (typeof apiVersion !== 'string' || typeof kind !== 'string' || !isObject(metadata))
     return findEmbedded(value, path, depth);
-  const found = inspect({ ...value, apiVersion, kind }, path, depth);
+  const found = inspectObject({ ...value, apiVersion, kind }, path, depth);
   return (
     found && { ...found, why: found.why.includes(path) ? found.why : `${path} is a ${kind}: ${found.why}` }
   );
@@ -149,41 +149,41 @@ function findInPod(pod: unknown, path: string): EscalationFound | undefined {
   for (const field of ['hostNetwork', 'hostPID', 'hostIPC']) {
     if (pod[field] === true) return privileged(`${path}.${field} is true`);
   }
-  const pods = inSecurityContext(pod.securityContext, `${path}.securityContext`);
+  const pods = findInSecurityContext(pod.securityContext, `${path}.securityContext`);
   if (pods !== undefined) return pods;
-  for (const [index, volume] of list(pod.volumes)) {
+  for (const [index, volume] of listEntries(pod.volumes)) {
     if (isObject(volume) && volume.hostPath !== undefined && volume.hostPath !== null) {
       return privileged(`${path}.volumes[${index}].hostPath gives access to the node's files`);
     }
   }
   for (const field of ['initContainers', 'containers', 'ephemeralContainers']) {
-    for (const [index, container] of list(pod[field])) {
+    for (const [index, container] of listEntries(pod[field])) {
       if (!isObject(container)) continue;
       const where = `${path}.${field}[${index}].securityContext`;
-      const found = inSecurityContext(container.securityContext, where);
+      const found = findInSecurityContext(container.securityContext, where);
       if (found !== undefined) return found;
     }
   }
   return undefined;
 }
 
-function inSecurityContext(context: unknown, path: string): EscalationFound | undefined {
+function findInSecurityContext(context: unknown, path: string): EscalationFound | undefined {
   if (!isObject(context)) return undefined;
   if (context.privileged === true) return privileged(`${path}.privileged is true`);
   if (typeof context.procMount === 'string' && context.procMount !== 'Default') {
     return privileged(`${path}.procMount is ${context.procMount}`);
   }
-  if (dig(context, ['windowsOptions', 'hostProcess']) === true) {
+  if (getPath(context, ['windowsOptions', 'hostProcess']) === true) {
     return privileged(`${path}.windowsOptions.hostProcess is true`);
   }
-  for (const [index, capability] of list(dig(context, ['capabilities', 'add']))) {
+  for (const [index, capability] of listEntries(getPath(context, ['capabilities', 'add']))) {
     if (typeof capability !== 'string') continue;
-    if (!ORDINARY_CAPABILITIES.has(capability.toUpperCase().replace(/^CAP_/, ''))) {
+    if (!BASELINE_CAPABILITIES.has(capability.toUpperCase().replace(/^CAP_/, ''))) {
       return privileged(`${path}.capabilities.add[${index}] is ${capability}`);
     }
   }
   return undefined;
 }
 
-const list = (value: unknown): [number, unknown][] =>
+const listEntries = (value: unknown): [number, unknown][] =>
   Array.isArray(value) ? [...(value as unknown[]).entries()] : [];

@@ -237,7 +237,7 @@ export const DR_KINDS = [
 ] as const satisfies readonly KindDescriptor[];
 
 /** Returns the descriptor of a DR plan kind. */
-export function drKind(kind: DrKind): KindDescriptor {
+export function getDrKindDescriptor(kind: DrKind): KindDescriptor {
   const found = DR_KINDS.find((one) => one.kind === kind);
   if (found === undefined) throw new Error(`no kind ${kind}`);
   return found;

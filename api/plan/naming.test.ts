@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { clusterId } from '../core/cluster-id.js';
 import {
-  aboutWorkflow,
+  executionFromWorkflowId,
   childSubscriptionName,
   fieldManager,
   idempotencyKey,
@@ -11,7 +11,7 @@ import {
   managerDigest,
   priorSecretName,
   runWorkflowId,
-  shorten,
+  shortenDnsLabel,
   snapshotName,
 } from './naming.js';
 
@@ -21,23 +21,23 @@ const at = { stage: 0, workflow: 1, action: 2 };
 
 describe('shorten', () => {
   it('keeps a name that is short and safe', () => {
-    expect(shorten('switch-dns', 63)).toBe('switch-dns');
+    expect(shortenDnsLabel('switch-dns', 63)).toBe('switch-dns');
   });
 
   it('returns different results for long names with the same prefix [S6.3]', () => {
     const head = 'a'.repeat(80);
-    expect(shorten(`${head}1`, 63)).not.toBe(shorten(`${head}2`, 63));
+    expect(shortenDnsLabel(`${head}1`, 63)).not.toBe(shortenDnsLabel(`${head}2`, 63));
   });
 
   it('distinguishes names that differ only in case or in unsafe characters', () => {
-    const results = ['step-one', 'Step-One', 'step_one', 'step.one'].map((name) => shorten(name, 63));
+    const results = ['step-one', 'Step-One', 'step_one', 'step.one'].map((name) => shortenDnsLabel(name, 63));
     expect(new Set(results).size).toBe(4);
   });
 
   it('returns a DNS label within the limit for any string', () => {
     fc.assert(
       fc.property(fc.string({ maxLength: 300 }), fc.integer({ min: 8, max: 100 }), (text, max) => {
-        const name = shorten(text, max);
+        const name = shortenDnsLabel(text, max);
         expect(name.length).toBeLessThanOrEqual(max);
         expect(name).toMatch(DNS_LABEL);
       }),
@@ -71,9 +71,11 @@ describe('IDs', () => {
       uid: '11112222-3333-4444-5555-666677778888',
     };
     expect(runWorkflowId(execution)).toBe('dr/0f3c2b1a/shop/failover.1/11112222');
-    expect(aboutWorkflow(`${runWorkflowId(execution)}/s0`)).toEqual({ execution: 'shop/failover.1' });
-    expect(aboutWorkflow('drover-claim')).toEqual({});
-    expect(aboutWorkflow(runWorkflowId({ ...execution, name: 'x'.repeat(253) }))).toEqual({});
+    expect(executionFromWorkflowId(`${runWorkflowId(execution)}/s0`)).toEqual({
+      execution: 'shop/failover.1',
+    });
+    expect(executionFromWorkflowId('drover-claim')).toEqual({});
+    expect(executionFromWorkflowId(runWorkflowId({ ...execution, name: 'x'.repeat(253) }))).toEqual({});
     const long = runWorkflowId({ ...execution, namespace: 'n'.repeat(63), name: 'x'.repeat(253) });
     expect(long.length).toBeLessThanOrEqual(200);
     expect(long).not.toBe(runWorkflowId({ ...execution, namespace: 'n'.repeat(63), name: 'x'.repeat(252) }));

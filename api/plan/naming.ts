@@ -35,13 +35,13 @@ const LABEL_VALUE: Charset = {
  * Returns text that is already valid and short enough unchanged. Anything else is sanitized and gets a hash of the full
  * text, so that different inputs do not collide.
  */
-function fit(text: string, max: number, charset: Charset): string {
+function sanitizeName(text: string, max: number, charset: Charset): string {
   const cased = charset === LABEL_VALUE ? text : text.toLowerCase();
   const safe = cased.replace(charset.unsafe, '-').replace(charset.head, '').replace(charset.tail, '');
   if (safe === text && text.length <= max && text !== '') return text;
   const hash = hashOf(text, Math.min(HASH_LENGTH, max));
-  const room = max - hash.length - 1;
-  const head = room > 0 ? safe.slice(0, room).replace(charset.tail, '') : '';
+  const maxHeadLength = max - hash.length - 1;
+  const head = maxHeadLength > 0 ? safe.slice(0, maxHeadLength).replace(charset.tail, '') : '';
   return head === '' ? hash : `${head}-${hash}`;
 }
 
@@ -49,13 +49,13 @@ function fit(text: string, max: number, charset: Charset): string {
  * Returns a DNS-1123 label of at most `max` characters. A name that already qualifies is unchanged. Any other is
  * sanitized, truncated and always given a hash of the full name.
  */
-export function shorten(name: string, max: number): string {
-  return fit(name, max, DNS_LABEL);
+export function shortenDnsLabel(name: string, max: number): string {
+  return sanitizeName(name, max, DNS_LABEL);
 }
 
 /** Converts any text to a valid Kubernetes label value (at most 63 characters). An empty string stays empty. */
 export function labelValue(text: string): string {
-  return text === '' ? '' : fit(text, MAX_LABEL_VALUE_LENGTH, LABEL_VALUE);
+  return text === '' ? '' : sanitizeName(text, MAX_LABEL_VALUE_LENGTH, LABEL_VALUE);
 }
 
 /** Temporal workflow id of an execution's run, at most 200 characters (S6.2). */
@@ -65,7 +65,7 @@ export function runWorkflowId(execution: {
   name: string;
   uid: string;
 }): string {
-  const name = fit(execution.name, MAX_RUN_ID_NAME_LENGTH, DNS_SUBDOMAIN);
+  const name = sanitizeName(execution.name, MAX_RUN_ID_NAME_LENGTH, DNS_SUBDOMAIN);
   return `dr/${execution.cluster}/${execution.namespace}/${name}/${execution.uid.slice(0, 8)}`;
 }
 
@@ -75,7 +75,7 @@ const RUN_ID = /^dr\/[^/]+\/([^/]+)\/([^/]+)\/[0-9a-f]{8}(\/|$)/;
  * Extracts the execution's `namespace/name` from the workflow ID of a run or stage. Omits it if the name may have been
  * truncated.
  */
-export function aboutWorkflow(workflowId: string): { execution?: string } {
+export function executionFromWorkflowId(workflowId: string): { execution?: string } {
   const [, namespace, name = ''] = RUN_ID.exec(workflowId) ?? [];
   return namespace === undefined || name.length >= MAX_RUN_ID_NAME_LENGTH
     ? {}
@@ -92,7 +92,7 @@ const MAX_SUBSCRIPTION_NAME_LENGTH = 57;
  * @param cluster `namespace/name` of the ManagedCluster; a namespace cannot contain a dot, so names do not collide
  */
 export function childSubscriptionName(name: string, cluster: string): string {
-  return fit(`${name}--${cluster.replace('/', '.')}`, MAX_SUBSCRIPTION_NAME_LENGTH, DNS_SUBDOMAIN);
+  return sanitizeName(`${name}--${cluster.replace('/', '.')}`, MAX_SUBSCRIPTION_NAME_LENGTH, DNS_SUBDOMAIN);
 }
 
 /** Position of an action as a label value: `<stage>.<workflow>.<action>`. */
@@ -143,9 +143,12 @@ interface EffectNames {
 
 function effectName({ executionName, actionName, key }: EffectNames): string {
   const round = key.slice(key.lastIndexOf('/') + 1);
-  const suffix = `${hashOf(key)}-${shorten(round, 10)}`;
-  const action = shorten(actionName, 24);
-  const execution = shorten(executionName, MAX_LABEL_VALUE_LENGTH - suffix.length - action.length - 2);
+  const suffix = `${hashOf(key)}-${shortenDnsLabel(round, 10)}`;
+  const action = shortenDnsLabel(actionName, 24);
+  const execution = shortenDnsLabel(
+    executionName,
+    MAX_LABEL_VALUE_LENGTH - suffix.length - action.length - 2,
+  );
   return `${execution}-${action}-${suffix}`;
 }
 
@@ -154,7 +157,7 @@ function effectName({ executionName, actionName, key }: EffectNames): string {
  * written once. Additional parts are named `<name>-1`, `<name>-2`, …
  */
 export function snapshotName(snapshot: { planName: string; digest: string }): string {
-  return `${shorten(snapshot.planName, 63)}-${snapshot.digest.slice(0, 16)}`;
+  return `${shortenDnsLabel(snapshot.planName, 63)}-${snapshot.digest.slice(0, 16)}`;
 }
 
 /** Name of part `index` of the snapshot `name`. */
@@ -169,11 +172,11 @@ export const snapshotLabel = (digest: string): string => digest.slice(0, MAX_LAB
 export function priorSecretName(prior: { executionName: string; uid: string; at: ActionAddress }): string {
   const { stage, workflow, action, cluster } = prior.at;
   const part = cluster === undefined ? '' : `-${hashOf(cluster)}`;
-  return `${shorten(prior.executionName, 63)}-${prior.uid.slice(0, 8)}-prior-${stage}-${workflow}-${action}${part}`;
+  return `${shortenDnsLabel(prior.executionName, 63)}-${prior.uid.slice(0, 8)}-prior-${stage}-${workflow}-${action}${part}`;
 }
 
 /** Identifies an action by names instead of indexes. Field managers are derived from it. */
-export interface NamedPlace {
+export interface ActionNamePath {
   plan: { namespace: string; name: string };
   stage: string;
   /** `use` is the zero-based index among the stage's uses of this workflow. */
@@ -188,7 +191,7 @@ const MANAGER_DIGEST_LENGTH = 12;
  * The digest that makes an action's field manager unique. It is the same in every run and is unaffected by changes to
  * other actions.
  */
-export function managerDigest({ plan, stage, workflow, action }: NamedPlace): string {
+export function managerDigest({ plan, stage, workflow, action }: ActionNamePath): string {
   const { namespace, name, use } = workflow;
   const place = JSON.stringify([plan.namespace, plan.name, stage, namespace, name, use, action]);
   return hashOf(place, MANAGER_DIGEST_LENGTH);

@@ -20,7 +20,7 @@ export interface Policy {
   refuseAccount(name: string | undefined): string | undefined;
 }
 
-const ASK = 'an administrator can allow it in a DRPolicy for the namespace';
+const ALLOW_HINT = 'an administrator can allow it in a DRPolicy for the namespace';
 
 /**
  * Combines the policies for a namespace. As with NetworkPolicy, a list is enforced as soon as any policy sets it, and
@@ -32,9 +32,9 @@ const ASK = 'an administrator can allow it in a DRPolicy for the namespace';
 export function policyFor(
   namespace: string,
   policies: readonly DRPolicySpec[],
-  isOpen: (value: unknown) => boolean = () => false,
+  isUnknown: (value: unknown) => boolean = () => false,
 ): Policy {
-  const own = policies.filter((policy) => covers(policy.namespaces ?? ['*'], namespace));
+  const own = policies.filter((policy) => matchesNamespace(policy.namespaces ?? ['*'], namespace));
   const union = <T>(of: (policy: DRPolicySpec) => readonly T[] | undefined): T[] | undefined => {
     const lists = own.map(of).filter((list) => list !== undefined);
     return lists.length === 0 ? undefined : lists.flat();
@@ -48,9 +48,9 @@ export function policyFor(
   const refuseAddress =
     (list: readonly string[] | undefined, field: string) =>
     (host: string, port: number): string | undefined =>
-      list === undefined || isOpen(host) || list.some((entry) => matchesHost(entry, host, port))
+      list === undefined || isUnknown(host) || list.some((entry) => matchesHost(entry, host, port))
         ? undefined
-        : `${host}:${port} is not among the ${field} that a DRPolicy allows for plans in namespace ${namespace} (${shown(list)}); ${ASK}`;
+        : `${host}:${port} is not among the ${field} that a DRPolicy allows for plans in namespace ${namespace} (${formatList(list)}); ${ALLOW_HINT}`;
 
   return {
     refuseObject(object, operation) {
@@ -59,21 +59,21 @@ export function policyFor(
       const what = `${String(kind)} ${String(metadata.name)}`;
       const found = findEscalation(object);
       if (found !== undefined && !allowed.has(found.class)) {
-        return `${what} is refused as ${found.class}: ${found.why}; ${ASK} (allow: [${found.class}])`;
+        return `${what} is refused as ${found.class}: ${found.why}; ${ALLOW_HINT} (allow: [${found.class}])`;
       }
-      if (kinds === undefined || [apiVersion, kind, metadata.namespace, operation].some(isOpen)) {
+      if (kinds === undefined || [apiVersion, kind, metadata.namespace, operation].some(isUnknown)) {
         return undefined;
       }
       if (kinds.some((rule) => allowsObject(rule, object, operation, namespace))) return undefined;
       const verb = operation === undefined ? 'write' : operation.toLowerCase();
       const where = typeof metadata.namespace === 'string' ? ` in namespace ${metadata.namespace}` : '';
-      return `plans in namespace ${namespace} may not ${verb} ${String(apiVersion)} ${what}${where}; ${ASK} (kinds)`;
+      return `plans in namespace ${namespace} may not ${verb} ${String(apiVersion)} ${what}${where}; ${ALLOW_HINT} (kinds)`;
     },
     refuseHost: refuseAddress(hosts, 'hosts'),
     refuseCluster: refuseAddress(clusters, 'clusters'),
     refuseAccount(name) {
       if (accounts === undefined || (name !== undefined && accounts.includes(name))) return undefined;
-      return `plans in namespace ${namespace} may act as ${shown(accounts)}, but not as ${name ?? 'the controller'}; ${ASK} (serviceAccounts)`;
+      return `plans in namespace ${namespace} may act as ${formatList(accounts)}, but not as ${name ?? 'the controller'}; ${ALLOW_HINT} (serviceAccounts)`;
     },
   };
 }
@@ -94,11 +94,11 @@ function allowsObject(
   const namespace = isObject(metadata) ? metadata.namespace : undefined;
   // For a cluster-scoped kind, being listed in the rule is enough.
   if (typeof namespace !== 'string') return true;
-  return covers(rule.namespaces ?? [planNamespace], namespace);
+  return matchesNamespace(rule.namespaces ?? [planNamespace], namespace);
 }
 
 /** Whether a namespace matches one of the patterns: an exact name, `prefix*` or `*`. */
-function covers(patterns: readonly string[], namespace: string): boolean {
+function matchesNamespace(patterns: readonly string[], namespace: string): boolean {
   return patterns.some((pattern) =>
     pattern.endsWith('*') ? namespace.startsWith(pattern.slice(0, -1)) : pattern === namespace,
   );
@@ -107,10 +107,10 @@ function covers(patterns: readonly string[], namespace: string): boolean {
 function matchesHost(entry: string, host: string, port: number): boolean {
   const { name, port: wanted } = splitHost(entry);
   if (wanted !== undefined && wanted !== port) return false;
-  const asked = normal(host);
+  const asked = normalizeHost(host);
   return name.startsWith('*.')
     ? asked.endsWith(name.slice(1)) && asked.length > name.length - 1
-    : asked === normal(name);
+    : asked === normalizeHost(name);
 }
 
 /** Parses `host`, `host:port`, `[address]:port` or a bare IPv6 address. */
@@ -122,13 +122,13 @@ function splitHost(entry: string): { name: string; port?: number } {
   return { name, ...(port !== undefined && { port: Number(port) }) };
 }
 
-const normal = (host: string): string =>
+const normalizeHost = (host: string): string =>
   host
     .toLowerCase()
     .replace(/^\[|\]$/g, '')
     .replace(/\.$/, '');
 
-function shown(list: readonly string[]): string {
+function formatList(list: readonly string[]): string {
   const MAX_LISTED = 8;
   if (list.length === 0) return 'none';
   return list.length > MAX_LISTED

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { canTransition, isTerminalItem, ITEM_PHASES } from '../core/phase.js';
-import { closeStage, summarize } from './progress.js';
+import { closeStage, summarizeStages } from './progress.js';
 import type { StageStatus } from './types.js';
 
 const phase = fc.constantFrom(...ITEM_PHASES);
@@ -25,7 +25,7 @@ describe('summarize', () => {
   it('counts every stage and workflow exactly once [S5.22]', () => {
     fc.assert(
       fc.property(fc.array(stage, { maxLength: 6 }), (stages) => {
-        const sum = summarize(stages);
+        const sum = summarizeStages(stages);
         expect(
           sum.completedStages + sum.runningStages + sum.pendingStages + sum.failedStages + sum.skippedStages,
         ).toBe(sum.totalStages);
@@ -61,9 +61,9 @@ describe('closeStage', () => {
             return [
               [workflow, other] as const,
               ...(workflow.actionStatuses ?? []).map((action, a) => {
-                const twin = other.actionStatuses?.[a];
-                if (twin === undefined) throw new Error('action lost');
-                return [action, twin] as const;
+                const closedAction = other.actionStatuses?.[a];
+                if (closedAction === undefined) throw new Error('action lost');
+                return [action, closedAction] as const;
               }),
             ];
           }),

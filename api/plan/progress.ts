@@ -35,7 +35,7 @@ function pendingWorkflow(workflow: WorkflowInput): WorkflowExecutionStatus {
 }
 
 /** Resets a stage's status to Pending, keeping only the fields that name and order its items. */
-export function pendingAgain(stage: StageStatus): StageStatus {
+export function resetStageStatus(stage: StageStatus): StageStatus {
   const { name, parallel, dependsOn, workflowExecutions } = stage;
   return {
     name,
@@ -72,7 +72,7 @@ export function progressOf(actions: readonly ActionStatus[], total = actions.len
  * Counters of a run. Every stage and workflow is counted in exactly one of completed, running, pending, failed and
  * skipped, so the counters always add up to the totals (S5.22).
  */
-export function summarize(stages: readonly StageStatus[]): ExecutionSummary {
+export function summarizeStages(stages: readonly StageStatus[]): ExecutionSummary {
   const summary: ExecutionSummary = {
     totalStages: 0,
     completedStages: 0,
@@ -91,10 +91,10 @@ export function summarize(stages: readonly StageStatus[]): ExecutionSummary {
   let actions = 0;
   for (const stage of stages) {
     summary.totalStages += 1;
-    summary[`${bucket(stage.phase)}Stages`] += 1;
+    summary[`${counterPrefix(stage.phase)}Stages`] += 1;
     for (const workflow of stage.workflowExecutions ?? []) {
       summary.totalWorkflows += 1;
-      summary[`${bucket(workflow.phase)}Workflows`] += 1;
+      summary[`${counterPrefix(workflow.phase)}Workflows`] += 1;
       for (const action of workflow.actionStatuses ?? []) {
         actions += 1;
         if (isTerminalItem(action.phase)) ended += 1;
@@ -105,7 +105,7 @@ export function summarize(stages: readonly StageStatus[]): ExecutionSummary {
   return summary;
 }
 
-function bucket(phase: string): 'completed' | 'running' | 'failed' | 'skipped' | 'pending' {
+function counterPrefix(phase: string): 'completed' | 'running' | 'failed' | 'skipped' | 'pending' {
   switch (phase) {
     case 'Succeeded':
       return 'completed';
@@ -121,7 +121,7 @@ function bucket(phase: string): 'completed' | 'running' | 'failed' | 'skipped' |
 }
 
 /** The time, reasons and messages with which unfinished items are closed. */
-export interface Closing {
+export interface StageClosing {
   /** RFC 3339 */
   at: string;
   /** Reason and message for a running item, which becomes Failed. */
@@ -134,21 +134,21 @@ export interface Closing {
  * Moves every unfinished item of a stage to a terminal phase and sets completion times. Used when a run ends before the
  * stage has reported its final status.
  */
-export function closeStage(stage: StageStatus, closing: Closing): StageStatus {
-  return close(
+export function closeStage(stage: StageStatus, closing: StageClosing): StageStatus {
+  return closeItem(
     {
       ...stage,
       workflowExecutions: stage.workflowExecutions?.map((workflow) =>
-        close(
+        closeItem(
           {
             ...workflow,
             currentAction: undefined,
             actionStatuses: workflow.actionStatuses?.map((action) =>
-              close(
+              closeItem(
                 {
                   ...action,
                   ...(action.clusterStatuses !== undefined && {
-                    clusterStatuses: action.clusterStatuses.map((cluster) => close(cluster, closing)),
+                    clusterStatuses: action.clusterStatuses.map((cluster) => closeItem(cluster, closing)),
                   }),
                 },
                 closing,
@@ -163,9 +163,9 @@ export function closeStage(stage: StageStatus, closing: Closing): StageStatus {
   );
 }
 
-function close<T extends ActionStatus | ClusterActionStatus | WorkflowExecutionStatus | StageStatus>(
+function closeItem<T extends ActionStatus | ClusterActionStatus | WorkflowExecutionStatus | StageStatus>(
   item: T,
-  closing: Closing,
+  closing: StageClosing,
 ): T {
   // An item that a revert does not touch starts out as Skipped, so it has no completion time yet.
   if (isTerminalItem(item.phase)) {
@@ -181,10 +181,10 @@ function close<T extends ActionStatus | ClusterActionStatus | WorkflowExecutionS
     completionTime: closing.at,
     ...(running &&
       item.startTime !== undefined &&
-      'duration' in item && { duration: between(item.startTime, closing.at) }),
+      'duration' in item && { duration: formatElapsed(item.startTime, closing.at) }),
   };
 }
 
 /** Formats the time between two timestamps as a human-readable duration. */
-export const between = (start: string, end: string): string =>
+export const formatElapsed = (start: string, end: string): string =>
   formatDuration(Date.parse(end) - Date.parse(start));

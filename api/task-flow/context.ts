@@ -32,7 +32,7 @@ export interface Look<K extends Kind = Kind> {
    * During a sweep, calls `load` once per key and namespace and shares the result. Outside a sweep, always calls
    * `load`.
    */
-  shared: <T>(key: string, ask: () => Promise<T>) => Promise<T>;
+  shared: <T>(key: string, load: () => Promise<T>) => Promise<T>;
 }
 
 /** The read-only context inside a flow. */
@@ -68,7 +68,7 @@ export interface Attempt<K extends Kind = Kind, Plan = unknown> extends Step<K, 
   readonly round: number;
   /**
    * Creates an object unless it exists. While an object with that name is being deleted, the task is pending. If the
-   * object has another owner, the task fails with `NotOurs`.
+   * object has another owner, the task fails with `OwnershipLost`.
    *
    * @param options.outlives omits the owner reference, so the object remains when its owner is deleted
    */

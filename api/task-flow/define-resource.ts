@@ -1,5 +1,5 @@
 import { parseDuration } from '../core/duration.js';
-import { isEnd } from './definition.js';
+import { isFinalRunStatus } from './definition.js';
 import type { Definition, ResourceOptions } from './definition.js';
 import type { AnyTask, Flow } from './flow.js';
 import type { Kind } from './kind.js';
@@ -84,10 +84,11 @@ function* checkStatuses(definition: Definition): Generator<string> {
     yield `deletion.status "${deletion.status}" has no flow`;
   for (const status of kind.statuses) {
     const own = flows.filter(({ on }) => on === status);
-    const rests = idle.includes(status) || terminal.includes(status) || isEnd(definition, status);
-    if (own.length === 0 && !rests)
+    const isResting =
+      idle.includes(status) || terminal.includes(status) || isFinalRunStatus(definition, status);
+    if (own.length === 0 && !isResting)
       yield `status "${status}" is a dead end; give it a flow, or list it as idle or terminal`;
-    if (own.length > 0 && rests)
+    if (own.length > 0 && isResting)
       yield `status "${status}" has a flow, so it cannot be idle, terminal or the final status of a run`;
     if (own.slice(0, -1).some(({ when }) => when === undefined))
       yield `status "${status}" has several flows; all but the last need "when"`;

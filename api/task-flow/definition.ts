@@ -98,5 +98,5 @@ export const finalizerOf = ({ deletion, run }: Definition): string | undefined =
   (deletion ?? run)?.finalizer;
 
 /** Whether `status` is a final status of a run. */
-export const isEnd = ({ run }: Pick<Definition, 'run'>, status: string | undefined): boolean =>
+export const isFinalRunStatus = ({ run }: Pick<Definition, 'run'>, status: string | undefined): boolean =>
   run !== undefined && (status === run.succeeded || status === run.failed);

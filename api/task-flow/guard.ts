@@ -1,7 +1,7 @@
 import type { FlowObject, Kind } from './kind.js';
 
 /** Checks that every activity of an operator makes before it acts, in both the bridge and the worker (F1.6). */
-export interface Guard {
+export interface ActivityGuard {
   /** Reads the object, and returns it only to the workflow execution chain that its annotation names. */
   admit: (
     kind: Kind,
@@ -13,5 +13,5 @@ export interface Guard {
    */
   fence: () => Promise<void>;
   /** Returns a message if the controller that this operator replaces is running; otherwise undefined. */
-  rival: () => Promise<string | undefined>;
+  checkReplacedController: () => Promise<string | undefined>;
 }

@@ -5,7 +5,7 @@ import type { Resource } from './kind.js';
 export const KIT_LABEL = 'drover.dev/task-flow';
 
 /** The name of an annotation, without the operator's API group prefix. */
-export type Mark =
+export type FlowAnnotation =
   | 'pause-reconciling'
   | 'ignore-deletion'
   | 'requested-at'
@@ -20,31 +20,32 @@ export type Mark =
   /** The object's own uid, set when a rescue abandons it. */
   | 'abandoned';
 
-export const markKey = ({ group }: { group: string }, mark: Mark): string => `${group}/${mark}`;
+export const flowAnnotationKey = ({ group }: { group: string }, annotation: FlowAnnotation): string =>
+  `${group}/${annotation}`;
 
-export const markOf = (
+export const getFlowAnnotation = (
   kind: { group: string },
   object: Resource | undefined,
-  mark: Mark,
-): string | undefined => object?.metadata.annotations?.[markKey(kind, mark)];
+  annotation: FlowAnnotation,
+): string | undefined => object?.metadata.annotations?.[flowAnnotationKey(kind, annotation)];
 
 /** Whether a rescue has abandoned the object. A copy of an abandoned object does not count as abandoned. */
 export const isAbandoned = (kind: { group: string }, object: Resource): boolean =>
-  markOf(kind, object, 'abandoned') === object.metadata.uid;
+  getFlowAnnotation(kind, object, 'abandoned') === object.metadata.uid;
 
 /** A run or rescue that does not start within this time of its request never starts. */
 export const MAX_REQUEST_AGE_MS = 900_000;
 
 /** When a run or a rescue was requested. */
 export const requestedAt = (kind: { group: string }, object: Resource): string =>
-  markOf(kind, object, 'requested-at') ?? object.metadata.creationTimestamp ?? '';
+  getFlowAnnotation(kind, object, 'requested-at') ?? object.metadata.creationTimestamp ?? '';
 
 /** The run that has locked an object, if any. */
-export function holderOf(
+export function getLockHolder(
   group: { group: string },
   object: Resource,
 ): { kind: string; name: string; uid: string } | undefined {
-  const value = markOf(group, object, 'taken-by');
+  const value = getFlowAnnotation(group, object, 'taken-by');
   if (value === undefined) return undefined;
   const [kind = '', name = '', uid = ''] = value.split('/');
   return { kind, name, uid };

@@ -4,7 +4,7 @@ import type { Definition, Violation } from './definition.js';
 import type { Resource } from './kind.js';
 
 /** Converts a violation to the form that admission responses and conditions use. */
-export const problemOf = ({ path, message, reason = 'Invalid' }: Violation): Problem => ({
+export const violationToProblem = ({ path, message, reason = 'Invalid' }: Violation): Problem => ({
   severity: 'error',
   path,
   reason,
@@ -14,7 +14,7 @@ export const problemOf = ({ path, message, reason = 'Invalid' }: Violation): Pro
 /**
  * Returns an object's spec with defaults applied, and its validation errors. Both admission and the worker use this.
  */
-export function checkedSpec(
+export function parseFlowSpec(
   { kind, admission }: Definition,
   object: Resource & { spec?: unknown },
 ): { spec: unknown; problems: Problem[] } {
@@ -25,5 +25,5 @@ export function checkedSpec(
       problems: read.problems.map((problem) => ({ ...problem, reason: 'Invalid' })),
     };
   const spec = admission?.defaults?.(read.value, object.metadata) ?? read.value;
-  return { spec, problems: (admission?.validate?.(spec, object.metadata) ?? []).map(problemOf) };
+  return { spec, problems: (admission?.validate?.(spec, object.metadata) ?? []).map(violationToProblem) };
 }

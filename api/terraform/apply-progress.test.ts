@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { doubtsAfterLoss, gatherInstances } from './apply-progress.js';
+import { findInDoubtAfterLoss, createInstanceCollector } from './apply-progress.js';
 import type { ResourceMove } from './operation-result.js';
 import { instanceKey } from './state.js';
 
@@ -10,7 +10,7 @@ const move = (
 ): ResourceMove => ({ address, action, status });
 
 it('after a lost apply, every change that the last state does not confirm is in doubt [T8.9]', () => {
-  const after = gatherInstances();
+  const after = createInstanceCollector();
   for (const name of [
     { type: 't', name: 'there' },
     { module: 'module.m["x.y"]', type: 't', name: 'each', index: 'k"1' },
@@ -32,7 +32,7 @@ it('after a lost apply, every change that the last state does not confirm is in 
     move('t.replaced', 'create', 'completed'),
     move('t.changed', 'update', 'completed'),
   ];
-  expect(doubtsAfterLoss(moves, after).map(({ address, why }) => [address, why])).toEqual([
+  expect(findInDoubtAfterLoss(moves, after).map(({ address, why }) => [address, why])).toEqual([
     ['t.counted[1]', 'notInState'],
     ['t.begun', 'noEnd'],
     ['t.refused', 'notInState'],
@@ -41,14 +41,14 @@ it('after a lost apply, every change that the last state does not confirm is in 
 });
 
 it('a replacement is in doubt while the state still has the old object [T8.9]', () => {
-  const after = gatherInstances();
+  const after = createInstanceCollector();
   after.add({ key: instanceKey({ type: 't', name: 'lost' }), isDeposed: false, id: 'old' });
   after.add({ key: instanceKey({ type: 't', name: 'saved' }), isDeposed: false, id: 'new' });
   const moves = ['t.lost', 't.saved'].flatMap((address) => [
     { ...move(address, 'delete', 'completed'), id: 'old' },
     { ...move(address, 'create', 'completed'), id: 'new' },
   ]);
-  expect(doubtsAfterLoss(moves, after)).toEqual([
+  expect(findInDoubtAfterLoss(moves, after)).toEqual([
     { address: 't.lost', action: 'create', id: 'new', why: 'notInState' },
   ]);
 });

@@ -3,7 +3,7 @@ import { REDACTED, type Redactor } from '../core/redact.js';
 import { MAX_DIAGNOSTICS } from './bounds.js';
 import type { Diagnostic, InDoubt, ResourceMove } from './operation-result.js';
 import type { StateInstance } from './state.js';
-import { shortAddress } from './plan-facts.js';
+import { shortenAddress } from './plan-facts.js';
 import { readStreamLine } from './stream.js';
 
 /** The resource instances in a state, by resource key. */
@@ -14,7 +14,7 @@ export interface KnownInstances {
 }
 
 /** Collects the instances that a state reader reports. */
-export function gatherInstances(): KnownInstances & { add: (instance: StateInstance) => void } {
+export function createInstanceCollector(): KnownInstances & { add: (instance: StateInstance) => void } {
   const current = new Map<string, string | undefined>();
   const deposed = new Set<string>();
   return {
@@ -53,7 +53,7 @@ export interface EngineProgress {
  *
  * @param redact applied to the instance keys in addresses
  */
-export function followEngine(redact: Redactor): EngineProgress {
+export function trackEngineProgress(redact: Redactor): EngineProgress {
   const moves = new Map<string, { move: ResourceMove; key: string }>();
   const errors: Diagnostic[] = [];
   const warnings: Diagnostic[] = [];
@@ -79,11 +79,11 @@ export function followEngine(redact: Redactor): EngineProgress {
       errors.length = 0;
       warnings.length = 0;
     },
-    inDoubt: (before, after, end) => doubts([...moves.values()], { before, after, ...end }),
+    inDoubt: (before, after, end) => findInDoubt([...moves.values()], { before, after, ...end }),
   };
 }
 
-function doubts(
+function findInDoubt(
   moves: readonly { move: ResourceMove; key: string }[],
   { before, after, hasExited }: { before: KnownInstances; after: KnownInstances; hasExited: boolean },
 ): InDoubt[] {
@@ -94,13 +94,13 @@ function doubts(
     if (move.status === 'applying') return 'noEnd';
     if (move.status === 'failed') return undefined;
     if (move.action === 'create') {
-      const isThere = after.current.has(key) && (hasExited || !isOther(after.current.get(key), move.id));
-      return isThere ? undefined : 'notInState';
+      const isInState = after.current.has(key) && (hasExited || !idsDiffer(after.current.get(key), move.id));
+      return isInState ? undefined : 'notInState';
     }
     // After a replacement, the key is still in the state despite the deletion. Likewise, a deposed object shares the
     // key of its replacement.
-    const mayBeThere = created.has(key) || before.deposed.has(key);
-    return move.action === 'delete' && after.current.has(key) && !mayBeThere ? 'stillInState' : undefined;
+    const mayBeInState = created.has(key) || before.deposed.has(key);
+    return move.action === 'delete' && after.current.has(key) && !mayBeInState ? 'stillInState' : undefined;
   };
   return moves.flatMap((each) => {
     const why = doubtOf(each);
@@ -113,17 +113,19 @@ function doubts(
  * Returns the in-doubt changes of an apply whose runner was lost, based on the last reported moves and the last stored
  * state. An address that is not found in the state, in the form that the engine writes, is in doubt.
  */
-export function doubtsAfterLoss(moves: readonly ResourceMove[], after: KnownInstances): InDoubt[] {
-  const there = new Map([...after.current].map(([key, id]) => [addressOf(key), id]));
+export function findInDoubtAfterLoss(moves: readonly ResourceMove[], after: KnownInstances): InDoubt[] {
+  const idsByAddress = new Map([...after.current].map(([key, id]) => [addressOf(key), id]));
   const created = new Set(moves.flatMap(({ action, address }) => (action === 'create' ? [address] : [])));
   const doubtOf = ({ address, action, status, id }: ResourceMove): InDoubt['why'] | undefined => {
     if (status === 'applying') return 'noEnd';
     if (action === 'update' || (status === 'failed' && action === 'delete')) return undefined;
     // A failed create may still have created the resource, and the state that would show it was lost.
     if (action === 'create')
-      return there.has(address) && !isOther(there.get(address), id) ? undefined : 'notInState';
-    const mayBeThere = there.has(address) || address.includes(REDACTED);
-    return mayBeThere && !created.has(address) ? 'stillInState' : undefined;
+      return idsByAddress.has(address) && !idsDiffer(idsByAddress.get(address), id)
+        ? undefined
+        : 'notInState';
+    const mayBeInState = idsByAddress.has(address) || address.includes(REDACTED);
+    return mayBeInState && !created.has(address) ? 'stillInState' : undefined;
   };
   return moves.flatMap((move) => {
     const why = doubtOf(move);
@@ -133,12 +135,12 @@ export function doubtsAfterLoss(moves: readonly ResourceMove[], after: KnownInst
 }
 
 /** An incomplete state may still hold the replaced object under the address of the new one. */
-const isOther = (stored: string | undefined, created: string | undefined): boolean =>
+const idsDiffer = (stored: string | undefined, created: string | undefined): boolean =>
   stored !== undefined && created !== undefined && stored !== created;
 
 /** Converts a resource key to a resource address. */
 function addressOf(key: string): string {
   const [module, type, name, index] = JSON.parse(key) as [string, string, string, string | number | null];
-  const of = index === null ? '' : `[${JSON.stringify(index)}]`;
-  return shortAddress(`${module === '' ? '' : `${module}.`}${type}.${name}${of}`);
+  const indexSuffix = index === null ? '' : `[${JSON.stringify(index)}]`;
+  return shortenAddress(`${module === '' ? '' : `${module}.`}${type}.${name}${indexSuffix}`);
 }

@@ -29,7 +29,7 @@ const MAX_PATH = 1024;
 const MAX_LINKS = 40;
 
 /** Files and directories that engines generate. An archive may include them by mistake. */
-const ENGINES_OWN = [
+const ENGINE_GENERATED_NAMES = [
   /^\.terraform$/,
   /^terraform\.tfstate(\..*)?$/,
   /^errored\.tfstate$/,
@@ -50,13 +50,13 @@ export function checkArchive(entries: readonly ArchiveEntry[]): ArchiveContent |
     return refusal(`it has ${entries.length} entries; the limit is ${MAX_ARCHIVE_ENTRIES}`);
   }
   for (const [position, entry] of entries.entries()) {
-    const problem = problemOf(entry);
+    const problem = findEntryProblem(entry);
     if (problem !== undefined) return refusal(`${JSON.stringify(entry.path)} ${problem}`);
-    const path = normalized(entry.path);
+    const path = normalizePath(entry.path);
     if (path === '') continue;
     bytes += entry.size;
     if (bytes > MAX_ARCHIVE_BYTES) return refusal(`its files total more than ${MAX_ARCHIVE_BYTES} bytes`);
-    if (path.split('/').some((name) => ENGINES_OWN.some((own) => own.test(name)))) {
+    if (path.split('/').some((name) => ENGINE_GENERATED_NAMES.some((own) => own.test(name)))) {
       content.leftOut.push(path);
       continue;
     }
@@ -73,7 +73,7 @@ const refusal = (what: string): Refusal => ({
   message: `invalid configuration archive: ${what}`,
 });
 
-function problemOf({ path, kind, target }: ArchiveEntry): string | undefined {
+function findEntryProblem({ path, kind, target }: ArchiveEntry): string | undefined {
   if (path.includes('\0') || target?.includes('\0')) return 'has a NUL in its name';
   if (path.length > MAX_PATH) return `has a path longer than ${MAX_PATH} characters`;
   if (path.startsWith('/') || /^[A-Za-z]:[\\/]/.test(path))
@@ -88,7 +88,7 @@ function problemOf({ path, kind, target }: ArchiveEntry): string | undefined {
   return undefined;
 }
 
-const normalized = (path: string): string =>
+const normalizePath = (path: string): string =>
   path
     .split('/')
     .filter((name) => name !== '' && name !== '.')
@@ -104,12 +104,12 @@ function checkLinks(entries: readonly ArchiveEntry[]): Refusal | undefined {
     if (through !== undefined) {
       return refusal(`${JSON.stringify(path)} would be written through the link ${JSON.stringify(through)}`);
     }
-    if (kind === 'hardlink' && !files.has(normalized(target))) {
+    if (kind === 'hardlink' && !files.has(normalizePath(target))) {
       return refusal(
         `${JSON.stringify(path)} is a hard link to ${JSON.stringify(target)}, which is not a file in the archive`,
       );
     }
-    if (kind === 'symlink' && resolve(path, symlinks) === undefined) {
+    if (kind === 'symlink' && resolveSymlink(path, symlinks) === undefined) {
       return refusal(
         `${JSON.stringify(path)} is a link to ${JSON.stringify(target)}, which escapes the archive or forms a loop`,
       );
@@ -124,7 +124,7 @@ const parentsOf = (path: string): string[] => {
 };
 
 /** Returns the path that a link resolves to, or undefined if it escapes the archive or loops. */
-function resolve(link: string, symlinks: ReadonlyMap<string, string>): string | undefined {
+function resolveSymlink(link: string, symlinks: ReadonlyMap<string, string>): string | undefined {
   const ahead = link.split('/');
   const done: string[] = [];
   let followed = 0;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { isConfigFile, refuseConfig } from './config-scan.js';
+import { isConfigFile, validateConfigFiles } from './config-scan.js';
 
-const scan = (text: string, name = 'main.tf') => refuseConfig([{ name, text }]);
+const scan = (text: string, name = 'main.tf') => validateConfigFiles([{ name, text }]);
 
 describe('rejects blocks that change how the state is stored [T5.3]', () => {
   it.each([

@@ -1,7 +1,7 @@
 /** Rejects configurations that set where or in what form their state is stored (T5.3). */
 import type { Refusal } from '../core/refusal.js';
-import { blocksOfTerraform, type FoundBlock } from './hcl-blocks.js';
-import { createPlaceReader } from './json-paths.js';
+import { findTerraformBlocks, type FoundBlock } from './hcl-blocks.js';
+import { createJsonPathReader } from './json-paths.js';
 
 /** A file in the directory that the engine reads. */
 export interface ConfigFile {
@@ -38,10 +38,10 @@ export function isConfigFile(name: string): boolean {
  * `encryption` block (`EncryptionUnsupported`). Child modules are not checked, because engines ignore such blocks
  * there.
  */
-export function refuseConfig(files: readonly ConfigFile[]): Refusal | undefined {
+export function validateConfigFiles(files: readonly ConfigFile[]): Refusal | undefined {
   for (const { name, text } of files) {
     if (!isConfigFile(name)) continue;
-    const blocks = name.endsWith('.json') ? jsonBlocks(text) : blocksOfTerraform(text);
+    const blocks = name.endsWith('.json') ? findJsonBlocks(text) : findTerraformBlocks(text);
     if (blocks === undefined) {
       return {
         reason: 'InvalidConfiguration',
@@ -59,10 +59,10 @@ export function refuseConfig(files: readonly ConfigFile[]): Refusal | undefined 
 }
 
 /** Finds the same blocks in JSON syntax, where a block at any level may be an object or a list of objects. */
-function jsonBlocks(text: string): FoundBlock[] {
+function findJsonBlocks(text: string): FoundBlock[] {
   const found: FoundBlock[] = [];
   const bytes = Buffer.from(text.replace(/^\uFEFF/, ''));
-  const reader = createPlaceReader(
+  const reader = createJsonPathReader(
     {
       inObject: ['terraform', '{}'],
       inList: ['terraform', '[]', '{}'],

@@ -42,7 +42,7 @@ export function chooseEngine(
       ? usable.filter(({ version }) => !version.includes('-'))
       : usable.filter(({ version }) => version === wanted.version);
   const [first, ...others] = candidates;
-  if (first === undefined) return { reason: 'EngineNotFound', message: notFound(found, wanted) };
+  if (first === undefined) return { reason: 'EngineNotFound', message: describeMissingEngine(found, wanted) };
   const engine = others.reduce(
     (best, each) => (compareEngineVersions(each.version, best.version) > 0 ? each : best),
     first,
@@ -50,12 +50,15 @@ export function chooseEngine(
   return { engine };
 }
 
-function notFound(found: readonly FoundEngine[], wanted: { name: EngineName; version: string }): string {
+function describeMissingEngine(
+  found: readonly FoundEngine[],
+  wanted: { name: EngineName; version: string },
+): string {
   const what = wanted.version === 'latest' ? wanted.name : `${wanted.name} ${wanted.version}`;
-  const there = found.map(({ name, version, path }) => `${name} ${version} (${path})`);
+  const available = found.map(({ name, version, path }) => `${name} ${version} (${path})`);
   return (
     `cannot find ${what} (minimum version ${OLDEST_ENGINE}) in DROVER_ENGINES or on the PATH; ` +
-    `found: ${there.length === 0 ? 'no engine' : there.join(', ')}`
+    `found: ${available.length === 0 ? 'no engine' : available.join(', ')}`
   );
 }
 

@@ -17,11 +17,11 @@ const MAX_DEPTH = 500;
  *
  * @returns undefined if brackets are nested more than 500 deep, because the rest of the file is then not scanned
  */
-export function blocksOfTerraform(text: string): FoundBlock[] | undefined {
-  return new Blocks(text).find();
+export function findTerraformBlocks(text: string): FoundBlock[] | undefined {
+  return new BlockScanner(text).find();
 }
 
-class Blocks {
+class BlockScanner {
   readonly #text: string;
   #at: number;
   readonly #identifier = /[\p{ID_Start}_][\p{ID_Continue}-]*/uy;

@@ -9,7 +9,7 @@ import { createJsonReader, type JsonReader } from './json-tokens.js';
  *
  * @example ['resources', '[]', 'type']
  */
-export type JsonPlace = readonly string[];
+export type JsonPathPattern = readonly string[];
 
 export interface FoundValue<Name extends string> {
   name: Name;
@@ -30,7 +30,7 @@ interface Branch {
   names: string[];
 }
 
-interface Open {
+interface OpenValue {
   kind: 'list' | 'object' | 'scalar';
   start: number;
   here: readonly Branch[];
@@ -42,23 +42,23 @@ interface Open {
  * Creates a reader that reports each value at the given paths when the value ends. A duplicate key in an object is
  * reported twice.
  */
-export function createPlaceReader<Name extends string>(
-  places: Readonly<Record<Name, JsonPlace>>,
+export function createJsonPathReader<Name extends string>(
+  paths: Readonly<Record<Name, JsonPathPattern>>,
   onValue: (found: FoundValue<Name>) => void,
 ): JsonReader {
-  const root = [branchesOf(places)];
-  const open: Open[] = [];
+  const root = [buildPathTree(paths)];
+  const open: OpenValue[] = [];
   return createJsonReader({
     valueBegins(kind, start) {
       const parent = open.at(-1);
-      const here = parent === undefined ? root : inside(parent);
+      const here = parent === undefined ? root : childBranches(parent);
       open.push({ kind, start, here, key: kind === 'list' ? -1 : '' });
       return kind === 'scalar' && here.some(({ names }) => names.length > 0);
     },
     valueEnds(end, text) {
       const { here, start } = open.pop()!;
       for (const { names } of here) {
-        for (const name of names as Name[]) onValue({ name, at: passed(places[name]), start, end, text });
+        for (const name of names as Name[]) onValue({ name, at: matchedKeys(paths[name]), start, end, text });
       }
     },
     wantsKeys: () =>
@@ -69,13 +69,13 @@ export function createPlaceReader<Name extends string>(
   });
 
   /** Returns the keys that matched a path's wildcards. Call it when the value at the path has ended. */
-  function passed(place: JsonPlace): (number | string)[] {
-    return place.flatMap((key, depth) => (key === '[]' || key === '{}' ? [open[depth]!.key] : []));
+  function matchedKeys(path: JsonPathPattern): (number | string)[] {
+    return path.flatMap((key, depth) => (key === '[]' || key === '{}' ? [open[depth]!.key] : []));
   }
 }
 
 /** Returns the branches that match the next child of `parent`. */
-function inside(parent: Open): readonly Branch[] {
+function childBranches(parent: OpenValue): readonly Branch[] {
   if (parent.here.length === 0) return parent.here;
   if (parent.kind === 'list') {
     parent.key = Number(parent.key) + 1;
@@ -85,11 +85,11 @@ function inside(parent: Open): readonly Branch[] {
   return parent.here.flatMap(({ fields, anyField }) => [fields.get(key) ?? [], anyField ?? []].flat());
 }
 
-function branchesOf(places: Readonly<Record<string, JsonPlace>>): Branch {
+function buildPathTree(paths: Readonly<Record<string, JsonPathPattern>>): Branch {
   const root: Branch = { fields: new Map(), names: [] };
-  for (const [name, place] of Object.entries(places)) {
+  for (const [name, path] of Object.entries(paths)) {
     let at = root;
-    for (const key of place) at = branchAt(at, key);
+    for (const key of path) at = branchAt(at, key);
     at.names.push(name);
   }
   return root;

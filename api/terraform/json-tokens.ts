@@ -33,12 +33,12 @@ export interface JsonReader {
 /** More deeply nested documents are rejected. */
 const MAX_DEPTH = 1000;
 /** The longest scalar or key that is buffered, in bytes. */
-const MAX_KEPT = 1024 ** 2;
+const MAX_BUFFERED_BYTES = 1024 ** 2;
 
 type Expects = 'value' | 'valueOrEnd' | 'key' | 'keyOrEnd' | 'colon' | 'commaOrEnd' | 'nothing';
 type Reading = 'between' | 'string' | 'number' | 'literal';
 /** States in the grammar of a number. */
-type NumberPlace = 'sign' | 'zero' | 'whole' | 'point' | 'fraction' | 'e' | 'eSign' | 'exponent';
+type NumberState = 'sign' | 'zero' | 'whole' | 'point' | 'fraction' | 'e' | 'eSign' | 'exponent';
 
 const byteOf = (character: string): number => character.charCodeAt(0);
 const QUOTE = byteOf('"');
@@ -47,7 +47,7 @@ const LETTER_U = byteOf('u');
 const SPACES = new Set([...' \n\r\t'].map(byteOf));
 const ESCAPES = new Set([...'"\\/bfnrtu'].map(byteOf));
 const LITERALS = new Map(['true', 'false', 'null'].map((word) => [byteOf(word), word]));
-const MAY_END_NUMBER: ReadonlySet<NumberPlace> = new Set(['zero', 'whole', 'fraction', 'exponent']);
+const MAY_END_NUMBER: ReadonlySet<NumberState> = new Set(['zero', 'whole', 'fraction', 'exponent']);
 
 /** Creates a reader for a single document. */
 export function createJsonReader(listener: JsonListener): JsonReader {
@@ -63,7 +63,7 @@ class Reader implements JsonReader {
   #isKey = false;
   /** The characters that remain in the current string escape, including its letter. */
   #escape = 0;
-  #place: NumberPlace = 'sign';
+  #place: NumberState = 'sign';
   #literal = '';
   /** The number of bytes before the current chunk. */
   #base = 0;
@@ -172,7 +172,7 @@ class Reader implements JsonReader {
       this.#literal = literal;
       return at;
     }
-    const place = firstPlace(byte);
+    const place = firstNumberState(byte);
     if (place === undefined) return this.#fail('expected a value', at);
     this.#reading = 'number';
     this.#place = place;
@@ -221,7 +221,7 @@ class Reader implements JsonReader {
   #number(chunk: Uint8Array, from: number): number {
     let at = from;
     for (; at < chunk.length; at += 1) {
-      const next = nextPlace(this.#place, chunk[at]!);
+      const next = nextNumberState(this.#place, chunk[at]!);
       if (next === undefined) {
         if (!MAY_END_NUMBER.has(this.#place)) return this.#fail('incomplete number', at);
         this.#scalarEnds(chunk, at);
@@ -272,7 +272,7 @@ class Reader implements JsonReader {
     // Copy, because the caller may reuse the chunk.
     this.#parts.push(chunk.slice(this.#from, end));
     const bytes = this.#parts.reduce((sum, part) => sum + part.length, 0);
-    if (bytes > MAX_KEPT) this.#fail(`string longer than ${MAX_KEPT} bytes`, end);
+    if (bytes > MAX_BUFFERED_BYTES) this.#fail(`string longer than ${MAX_BUFFERED_BYTES} bytes`, end);
   }
 
   #text(chunk: Uint8Array, end: number): string | undefined {
@@ -288,19 +288,19 @@ const isDigit = (byte: number): boolean => byte >= 0x30 && byte <= 0x39;
 const isHexDigit = (byte: number): boolean =>
   isDigit(byte) || (byte >= 0x41 && byte <= 0x46) || (byte >= 0x61 && byte <= 0x66);
 
-function firstPlace(byte: number): NumberPlace | undefined {
+function firstNumberState(byte: number): NumberState | undefined {
   if (byte === byteOf('-')) return 'sign';
   if (byte === byteOf('0')) return 'zero';
   return isDigit(byte) ? 'whole' : undefined;
 }
 
 /** Returns the state after one more byte, or undefined if the byte is not part of the number. */
-function nextPlace(place: NumberPlace, byte: number): NumberPlace | undefined {
+function nextNumberState(place: NumberState, byte: number): NumberState | undefined {
   const character = String.fromCharCode(byte);
   const digit = isDigit(byte);
   switch (place) {
     case 'sign':
-      return firstPlace(byte) === 'sign' ? undefined : firstPlace(byte);
+      return firstNumberState(byte) === 'sign' ? undefined : firstNumberState(byte);
     case 'zero':
     case 'whole':
       if (digit) return place === 'whole' ? 'whole' : undefined;

@@ -34,11 +34,12 @@ const ACCESS: readonly Access[] = [
   { role: 'bridge', part: 'status', verbs: ['patch'] },
 ];
 /** The permissions that the bridge needs, besides status, on objects that carry its finalizer. */
-const HELD: readonly Access[] = [
+const FINALIZER_ACCESS: readonly Access[] = [
   { role: 'bridge', verbs: ['patch'], why: 'To add and remove the finalizer.' },
   { role: 'bridge', part: 'finalizers', verbs: ['update'] },
 ];
-const requestsOf = (verbs: readonly string[]): string[] => verbs.map((verb) => `${TERRAFORM_GROUP}/${verb}`);
+const requestAnnotations = (verbs: readonly string[]): string[] =>
+  verbs.map((verb) => `${TERRAFORM_GROUP}/${verb}`);
 
 export const TERRAFORM_KINDS = [
   {
@@ -59,11 +60,11 @@ export const TERRAFORM_KINDS = [
     reviewed: true,
     stamps: {
       guarded: [IAC_ANNOTATIONS.requests],
-      requests: requestsOf(WORKSPACE_REQUEST_VERBS),
+      requests: requestAnnotations(WORKSPACE_REQUEST_VERBS),
     },
     access: [
       ...ACCESS,
-      ...HELD,
+      ...FINALIZER_ACCESS,
       ...(['edit', 'operator'] as const).map((role) => ({ role, verbs: WORKSPACE_VERBS })),
       { role: 'planner', verbs: ['plan', 'cancel'] },
       { role: 'approver', verbs: ['approve', 'override'] },
@@ -101,11 +102,11 @@ export const TERRAFORM_KINDS = [
         IAC_ANNOTATIONS.admission,
         IAC_ANNOTATIONS.origin,
       ],
-      requests: requestsOf(RUN_REQUEST_VERBS),
+      requests: requestAnnotations(RUN_REQUEST_VERBS),
     },
     access: [
       ...ACCESS,
-      ...HELD,
+      ...FINALIZER_ACCESS,
       {
         role: 'bridge',
         verbs: ['create', 'delete'],

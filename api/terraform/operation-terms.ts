@@ -47,7 +47,7 @@ export type OperationStep = (typeof OPERATION_STEPS)[number];
  * `planJson` and `planLockFile`, and its apply reads `planFile` and `planLockFile`. Preparing a later plan discards the
  * `planFile` and `planJson` of the earlier one.
  */
-export const ARTEFACTS = [
+export const OPERATION_ARTIFACTS = [
   'archive',
   'variables',
   'lockFile',
@@ -55,10 +55,10 @@ export const ARTEFACTS = [
   'planJson',
   'planLockFile',
 ] as const;
-export type ArtefactName = (typeof ARTEFACTS)[number];
+export type ArtifactName = (typeof OPERATION_ARTIFACTS)[number];
 
 /** The artifacts that a plan writes. The server rejects any other artifact, and all writes from an apply. */
-export const WRITTEN_ARTEFACTS = ['planFile', 'planJson', 'planLockFile'] as const satisfies ArtefactName[];
+export const PLAN_ARTIFACTS = ['planFile', 'planJson', 'planLockFile'] as const satisfies ArtifactName[];
 
 /** A resolved variable of a snapshot. The `variables` artifact is a JSON array of these. */
 export interface Variable {

@@ -25,7 +25,7 @@
 import type { EngineIdentity, EngineName } from './engine.js';
 import type { InterruptCause, OperationResult, ResourceMove } from './operation-result.js';
 import type {
-  ArtefactName,
+  ArtifactName,
   Digest,
   LogStream,
   OperationId,
@@ -58,7 +58,7 @@ export interface Operation {
   /** A directory inside the archive, or empty for its root. */
   workdir: string;
   /** The unkeyed SHA-256 of each input. An artifact that is not listed does not exist. */
-  inputs: Partial<Record<ArtefactName, Digest>>;
+  inputs: Partial<Record<ArtifactName, Digest>>;
   /** The expected state: as pinned for a plan, and as the plan saw it for an apply. `''` and 0 mean no state. */
   lineage: string;
   serial: number;

@@ -45,5 +45,5 @@ export interface PinnedSpecs {
 /**
  * Returns the service account of a run: its workspace's, or the installation's default. Undefined if neither is set.
  */
-export const accountIn = (specs: PinnedSpecs | undefined): string | undefined =>
+export const getRunServiceAccount = (specs: PinnedSpecs | undefined): string | undefined =>
   specs?.account ?? specs?.workspace.serviceAccountName;

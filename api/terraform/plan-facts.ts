@@ -39,21 +39,21 @@ const HEAD = 160;
 const TAIL = 95;
 
 /** Shortens a long address in the middle. Plan rows and resource moves use the same form. */
-export const shortAddress = (address: string): string =>
+export const shortenAddress = (address: string): string =>
   address.length > HEAD + TAIL + 1 ? `${address.slice(0, HEAD)}…${address.slice(-TAIL)}` : address;
 
 /**
  * Makes an address safe to leave the host. Instance keys can contain secrets, so they are redacted before the address
  * is shortened, which could split a secret.
  */
-export const shownAddress = (address: string, redact: Redactor): string =>
-  shortAddress(address.replace(/\[.*\]/s, (keys) => redact(keys)));
+export const redactAddress = (address: string, redact: Redactor): string =>
+  shortenAddress(address.replace(/\[.*\]/s, (keys) => redact(keys)));
 
 /**
  * Returns the in-doubt addresses that a plan creates. If the plan's resource list is truncated, unlisted addresses are
  * included too.
  */
-export function doubtedCreations(facts: PlanFacts, inDoubt: readonly string[]): string[] {
+export function findInDoubtCreations(facts: PlanFacts, inDoubt: readonly string[]): string[] {
   const { resources, resourceCount } = facts;
   const creates = new Set(
     resources.flatMap(({ address, action }) =>
@@ -61,6 +61,6 @@ export function doubtedCreations(facts: PlanFacts, inDoubt: readonly string[]): 
     ),
   );
   const planned = new Set(resources.map(({ address }) => address));
-  const isWhole = resourceCount <= resources.length;
-  return inDoubt.filter((address) => creates.has(address) || (!isWhole && !planned.has(address)));
+  const isComplete = resourceCount <= resources.length;
+  return inDoubt.filter((address) => creates.has(address) || (!isComplete && !planned.has(address)));
 }

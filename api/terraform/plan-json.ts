@@ -1,11 +1,11 @@
 /** A streaming reader for the `show -json` output of a saved plan (T4.4, T6.1). */
 import type { Refusal } from '../core/refusal.js';
 import { MAX_RESOURCE_ROWS } from './bounds.js';
-import { createPlaceReader, type FoundValue } from './json-paths.js';
+import { createJsonPathReader, type FoundValue } from './json-paths.js';
 import type { Redactor } from '../core/redact.js';
 import {
-  shortAddress,
-  shownAddress,
+  shortenAddress,
+  redactAddress,
   type PlanFacts,
   type PlannedResource,
   type ResourceAction,
@@ -26,7 +26,7 @@ const FORMAT = /^1\.\d+$/;
 const MAX_DRIFTED = 50;
 const MAX_OUTPUTS = 200;
 
-const PLACES = {
+const PATHS = {
   format: ['format_version'],
   resource: ['resource_changes', '[]'],
   address: ['resource_changes', '[]', 'address'],
@@ -55,7 +55,7 @@ export function createPlanReader(redact: Redactor): PlanReader {
   let resource: Partial<Record<'address' | 'module' | 'mode' | 'type' | 'resourceName', string>> = {};
   let actions: string[] = [];
   const outputs = new Set<string>();
-  const reader = createPlaceReader(PLACES, (found) => {
+  const reader = createJsonPathReader(PATHS, (found) => {
     const value = textOf(found);
     switch (found.name) {
       case 'format':
@@ -65,20 +65,20 @@ export function createPlanReader(redact: Redactor): PlanReader {
         actions.push(value ?? '');
         return;
       case 'resource':
-        count(plan, resource, actions);
+        countChange(plan, resource, actions);
         resource = {};
         actions = [];
         return;
       case 'outputAction':
-        if (value !== 'no-op' && outputs.size < MAX_OUTPUTS) outputs.add(shortAddress(String(found.at[0])));
+        if (value !== 'no-op' && outputs.size < MAX_OUTPUTS) outputs.add(shortenAddress(String(found.at[0])));
         return;
       case 'drifted':
         plan.driftedCount += 1;
-        if (plan.drifted.length < MAX_DRIFTED) plan.drifted.push(shownAddress(value ?? '', redact));
+        if (plan.drifted.length < MAX_DRIFTED) plan.drifted.push(redactAddress(value ?? '', redact));
         return;
       case 'address':
       case 'module':
-        if (value !== undefined) resource[found.name] = shownAddress(value, redact);
+        if (value !== undefined) resource[found.name] = redactAddress(value, redact);
         return;
       case 'mode':
       case 'type':
@@ -109,7 +109,7 @@ const textOf = ({ text }: FoundValue<string>): string | undefined => {
   return typeof value === 'string' ? value : undefined;
 };
 
-function count(
+function countChange(
   plan: Omit<PlanFacts, 'hasChanges'>,
   resource: Partial<Record<'address' | 'module' | 'mode' | 'type' | 'resourceName', string>>,
   actions: readonly string[],

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { readIacRequest } from './requests.js';
+import { parseIacRequest } from './requests.js';
 
 const DIGEST = 'a1b2c3d4e5f6';
 
@@ -26,7 +26,7 @@ describe('parses a request from its annotation [T1.8]', () => {
     ['release', 'host is gone', { verb: 'release', reason: 'host is gone' }],
     ['resolve', 'imported by hand', { verb: 'resolve', reason: 'imported by hand' }],
   ])('%s: %s', (verb, text, request) => {
-    expect(readIacRequest(verb, text)).toEqual({ kind: 'request', request });
+    expect(parseIacRequest(verb, text)).toEqual({ kind: 'request', request });
   });
 
   it.each([
@@ -42,11 +42,11 @@ describe('parses a request from its annotation [T1.8]', () => {
     ['cancel', 'yes'],
     ['kill', ' '],
   ])('rejects an invalid request and shows the expected form: %s: %j', (verb, text) => {
-    const read = readIacRequest(verb, text);
+    const read = parseIacRequest(verb, text);
     expect(read).toMatchObject({ kind: 'bad', message: expect.stringContaining('; expected ') as string });
   });
 
   it('rejects an unknown verb', () => {
-    expect(readIacRequest('admission', 'x')).toMatchObject({ kind: 'bad' });
+    expect(parseIacRequest('admission', 'x')).toMatchObject({ kind: 'bad' });
   });
 });

@@ -17,10 +17,10 @@ export type IacRequest =
   | { verb: 'kill' | 'release' | 'resolve'; reason: string };
 
 /** A parsed request, or a message that explains the error and the expected format. */
-export type ReadRequest = { kind: 'request'; request: IacRequest } | { kind: 'bad'; message: string };
+export type ParsedIacRequest = { kind: 'request'; request: IacRequest } | { kind: 'bad'; message: string };
 
 /** The syntax of each verb's value. */
-const FORMS = {
+const SYNTAX = {
   approve: 'DIGEST [ack=WorkspaceChanged,InDoubt] [COMMENT], with at least 12 digits of the plan digest',
   reject: 'DIGEST [COMMENT], with at least 12 digits of the plan digest',
   override: 'TASK COMMENT: the run task, and why the run should continue',
@@ -35,23 +35,23 @@ const isVerb = (verb: string): verb is IacRequest['verb'] =>
   [...RUN_REQUEST_VERBS, ...WORKSPACE_REQUEST_VERBS].some((known) => known === verb);
 
 /** Parses the value of a request annotation. */
-export function readIacRequest(verb: string, text: string): ReadRequest {
+export function parseIacRequest(verb: string, text: string): ParsedIacRequest {
   if (!isVerb(verb)) return { kind: 'bad', message: `"${verb}" is not a known request` };
   const request = parse(verb, text.trim());
   if (request !== undefined) return { kind: 'request', request };
   const shown = JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}…` : text);
   return {
     kind: 'bad',
-    message: `annotation ${TERRAFORM_GROUP}/${verb} is ${shown}; expected ${FORMS[verb]}`,
+    message: `annotation ${TERRAFORM_GROUP}/${verb} is ${shown}; expected ${SYNTAX[verb]}`,
   };
 }
 
 function parse(verb: IacRequest['verb'], text: string): IacRequest | undefined {
   switch (verb) {
     case 'approve':
-      return approval(text);
+      return parseApproval(text);
     case 'reject': {
-      const { digest, rest } = digestAnd(text) ?? {};
+      const { digest, rest } = splitDigest(text) ?? {};
       return digest === undefined ? undefined : { verb, digest, ...commentOf(rest) };
     }
     case 'override': {
@@ -71,8 +71,8 @@ function parse(verb: IacRequest['verb'], text: string): IacRequest | undefined {
   }
 }
 
-function approval(text: string): IacRequest | undefined {
-  const { digest, rest = '' } = digestAnd(text) ?? {};
+function parseApproval(text: string): IacRequest | undefined {
+  const { digest, rest = '' } = splitDigest(text) ?? {};
   if (digest === undefined) return undefined;
   const [, words, comment] = /^ack=(\S*)(?:\s+([^]*))?$/.exec(rest) ?? [undefined, undefined, rest];
   const acknowledged = (words ?? '').split(',').filter((word) => word !== '');
@@ -87,7 +87,7 @@ const isAcknowledgement = (word: string): word is Acknowledgement =>
 /**
  * Twelve digits are few enough for a person to compare, and enough to make a collision with another plan impractical.
  */
-function digestAnd(text: string): { digest: string; rest: string } | undefined {
+function splitDigest(text: string): { digest: string; rest: string } | undefined {
   const [, digest, rest = ''] = /^([0-9a-f]{12,64})(?:\s+([^]*))?$/.exec(text) ?? [];
   return digest === undefined ? undefined : { digest, rest: rest.trim() };
 }

@@ -92,7 +92,7 @@ export const RUNNER_TIMES: RunnerTimes = {
 };
 
 /** Returns the effective timings for an order. */
-export const timesOf = ({ operation, times }: RunnerOrder): RunnerTimes => ({
+export const resolveRunnerTimes = ({ operation, times }: RunnerOrder): RunnerTimes => ({
   ...RUNNER_TIMES,
   kill: operation.killAfterMs ?? RUNNER_TIMES.kill,
   ...times,

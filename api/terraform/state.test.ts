@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import {
   createStateReader,
   instanceKey,
-  refuseState,
+  validateStateUpdate,
   type StateInstance,
   type StateReading,
 } from './state.js';
@@ -188,7 +188,7 @@ describe('replacing the stored state', () => {
       /lineage b; the stored one has a/,
     ],
   ])('%s [T8.4]', (_, next, stored, message) => {
-    const refusal = refuseState(next, stored);
+    const refusal = validateStateUpdate(next, stored);
     if (message === undefined) expect(refusal).toBeUndefined();
     else expect(refusal).toEqual({ reason: 'StateRefused', message: expect.stringMatching(message) });
   });

@@ -4,7 +4,7 @@
  */
 import type { Refusal } from '../core/refusal.js';
 import { MAX_STATE_BYTES } from './bounds.js';
-import { createPlaceReader, type FoundValue } from './json-paths.js';
+import { createJsonPathReader, type FoundValue } from './json-paths.js';
 
 /** The metadata of a state. */
 export interface StateFacts {
@@ -57,7 +57,7 @@ export interface InstanceName {
 export const instanceKey = ({ module, type, name, index }: InstanceName): string =>
   JSON.stringify([module ?? '', type, name, index ?? null]);
 
-const PLACES = {
+const PATHS = {
   version: ['version'],
   serial: ['serial'],
   lineage: ['lineage'],
@@ -65,8 +65,8 @@ const PLACES = {
   outputs: ['outputs'],
 } as const;
 
-const INSTANCE_PLACES = {
-  ...PLACES,
+const INSTANCE_PATHS = {
+  ...PATHS,
   resource: ['resources', '[]'],
   module: ['resources', '[]', 'module'],
   mode: ['resources', '[]', 'mode'],
@@ -85,12 +85,12 @@ const INSTANCE_PLACES = {
  */
 export function createStateReader(onInstance?: (instance: StateInstance) => void): StateReader {
   const found = new Map<string, FoundValue<string>>();
-  const twice = new Set<string>();
+  const duplicates = new Set<string>();
   let bytes = 0;
   const instances = onInstance === undefined ? undefined : collectInstances(onInstance);
-  const reader = createPlaceReader<string>(instances === undefined ? PLACES : INSTANCE_PLACES, (value) => {
-    if (!(value.name in PLACES)) return instances?.(value);
-    if (found.has(value.name)) twice.add(value.name);
+  const reader = createJsonPathReader<string>(instances === undefined ? PATHS : INSTANCE_PATHS, (value) => {
+    if (!(value.name in PATHS)) return instances?.(value);
+    if (found.has(value.name)) duplicates.add(value.name);
     found.set(value.name, value);
   });
   return {
@@ -102,13 +102,13 @@ export function createStateReader(onInstance?: (instance: StateInstance) => void
       if (bytes > MAX_STATE_BYTES) {
         return { kind: 'notWhole', problem: `it is larger than ${MAX_STATE_BYTES} bytes` };
       }
-      const problem = reader.end() ?? [...twice].map((name) => `it has two values of ${name}`)[0];
-      return problem === undefined ? judge(found, bytes) : { kind: 'notWhole', problem };
+      const problem = reader.end() ?? [...duplicates].map((name) => `it has two values of ${name}`)[0];
+      return problem === undefined ? validateStateFields(found, bytes) : { kind: 'notWhole', problem };
     },
   };
 }
 
-function judge(found: ReadonlyMap<string, FoundValue<string>>, bytes: number): StateReading {
+function validateStateFields(found: ReadonlyMap<string, FoundValue<string>>, bytes: number): StateReading {
   const version = valueOf(found.get('version'));
   const serial = valueOf(found.get('serial'));
   const lineage = valueOf(found.get('lineage'));
@@ -185,7 +185,7 @@ const text = (value: unknown): string => (typeof value === 'string' ? value : ''
  *
  * @param stored undefined if no state is stored, in which case any lineage is accepted
  */
-export function refuseState(
+export function validateStateUpdate(
   { lineage, serial }: Pick<StateFacts, 'lineage' | 'serial'>,
   stored: Pick<StateFacts, 'lineage' | 'serial'> | undefined,
 ): Refusal | undefined {

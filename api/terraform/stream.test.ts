@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { followEngine, gatherInstances } from './apply-progress.js';
+import { trackEngineProgress, createInstanceCollector } from './apply-progress.js';
 import { instanceKey } from './state.js';
 import { readStreamLine } from './stream.js';
 
@@ -85,14 +85,14 @@ describe('the parser for engine output', () => {
 });
 
 function known(...keys: string[]) {
-  const found = gatherInstances();
+  const found = createInstanceCollector();
   for (const key of keys) found.add({ key: instanceKey({ type: 't', name: key }), isDeposed: false });
   return found;
 }
 
 describe('the changes in doubt after an apply [T8.9]', () => {
   const after = (lines: string[], before: string[], state: string[], deposed: string[] = []) => {
-    const progress = followEngine(String);
+    const progress = trackEngineProgress(String);
     for (const line of lines) progress.line(line);
     const was = known(...before);
     for (const key of deposed) was.add({ key: instanceKey({ type: 't', name: key }), isDeposed: true });
@@ -146,7 +146,7 @@ describe('the changes in doubt after an apply [T8.9]', () => {
   });
 
   it('include the ID that the engine reported', () => {
-    const progress = followEngine(String);
+    const progress = trackEngineProgress(String);
     progress.line(hook('apply_start', 't.a', 'delete', { id_value: 'i-1' }));
     expect(progress.inDoubt(known('a'), known('a'), { hasExited: true })).toEqual([
       { address: 't.a', action: 'delete', id: 'i-1', why: 'noEnd' },
@@ -155,11 +155,11 @@ describe('the changes in doubt after an apply [T8.9]', () => {
 });
 
 it('diagnostics are limited in number, with errors first', () => {
-  const progress = followEngine(String);
-  const say = (severity: string, summary: string): void =>
+  const progress = trackEngineProgress(String);
+  const emit = (severity: string, summary: string): void =>
     void progress.line(JSON.stringify({ type: 'diagnostic', diagnostic: { severity, summary } }));
-  for (let i = 0; i < 30; i += 1) say('warning', `w${i}`);
-  say('error', 'e');
+  for (let i = 0; i < 30; i += 1) emit('warning', `w${i}`);
+  emit('error', 'e');
   const found = progress.diagnostics();
   expect(found).toHaveLength(20);
   expect(found[0]).toEqual({ severity: 'error', summary: 'e' });

@@ -2,7 +2,7 @@
 import { isObject, parseJson } from '../core/json.js';
 import type { Redactor } from '../core/redact.js';
 import type { Diagnostic, ResourceMove } from './operation-result.js';
-import { shownAddress } from './plan-facts.js';
+import { redactAddress } from './plan-facts.js';
 import { instanceKey } from './state.js';
 
 /** A relevant line. Other line types and non-JSON text are only for human readers. */
@@ -48,10 +48,10 @@ function readMove(
   return {
     type: 'move',
     move: {
-      address: shownAddress(resource.addr, redact),
+      address: redactAddress(resource.addr, redact),
       action,
       status,
-      ...(typeof id === 'string' && { id: brief(id) }),
+      ...(typeof id === 'string' && { id: truncate(id) }),
     },
     key: instanceKey({
       module: textOf(resource.module),
@@ -66,7 +66,7 @@ const isAction = (action: unknown): action is ResourceMove['action'] =>
   action === 'create' || action === 'update' || action === 'delete';
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
-const brief = (text: string): string => (text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}…` : text);
+const truncate = (text: string): string => (text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}…` : text);
 
 function readDiagnostic(value: unknown, redact: Redactor): Diagnostic | undefined {
   if (!isObject(value) || (value.severity !== 'error' && value.severity !== 'warning')) return undefined;
@@ -74,10 +74,10 @@ function readDiagnostic(value: unknown, redact: Redactor): Diagnostic | undefine
   const start = isObject(range) && isObject(range.start) ? range.start : {};
   return {
     severity,
-    summary: brief(textOf(summary)),
-    ...(typeof detail === 'string' && detail !== '' && { detail: brief(detail) }),
+    summary: truncate(textOf(summary)),
+    ...(typeof detail === 'string' && detail !== '' && { detail: truncate(detail) }),
     ...(isObject(range) && typeof range.filename === 'string' && { file: range.filename }),
     ...(typeof start.line === 'number' && { line: start.line }),
-    ...(typeof address === 'string' && address !== '' && { address: shownAddress(address, redact) }),
+    ...(typeof address === 'string' && address !== '' && { address: redactAddress(address, redact) }),
   };
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Variable } from './operation-terms.js';
-import { hclText, refuseVariableName, secretTexts, variableFiles } from './variables.js';
+import { toHclString, validateVariableName, collectSecretValues, renderVariableFiles } from './variables.js';
 
 const variable = (over: Partial<Variable>): Variable => ({
   key: 'x',
@@ -25,7 +25,7 @@ describe('environment variable names [T5.4]', () => {
     ...['TF_LOG', 'TF_LOG_PATH', 'TF_ENCRYPTION', 'TF_REATTACH_PROVIDERS', 'TF_STATE_PERSIST_INTERVAL'],
     ...['LD_PRELOAD', 'DYLD_INSERT_LIBRARIES', 'NODE_OPTIONS', 'node_options'],
   ])('rejects %s and lists the reserved names', (key) => {
-    const refusal = refuseVariableName({ key, variableType: 'environment' });
+    const refusal = validateVariableName({ key, variableType: 'environment' });
     expect(refusal).toEqual({
       reason: 'InvalidVariable',
       message: expect.stringContaining('the reserved names are PATH'),
@@ -34,11 +34,11 @@ describe('environment variable names [T5.4]', () => {
   });
 
   it.each(['AWS_REGION', 'TF_VAR_region', 'HTTPS_PROXY', '_x', 'PATHS'])('%s is allowed', (key) => {
-    expect(refuseVariableName({ key, variableType: 'environment' })).toBeUndefined();
+    expect(validateVariableName({ key, variableType: 'environment' })).toBeUndefined();
   });
 
   it.each(['', '1A', 'A-B', 'A=B', 'A B', 'A\0', 'É'])('%j is not a valid name', (key) => {
-    expect(refuseVariableName({ key, variableType: 'environment' })?.message).toContain(
+    expect(validateVariableName({ key, variableType: 'environment' })?.message).toContain(
       'must not start with a digit',
     );
   });
@@ -46,20 +46,20 @@ describe('environment variable names [T5.4]', () => {
 
 describe('Terraform variable names', () => {
   it.each(['region', 'größe', 'a-b', '_x', 'PATH'])('%s is allowed', (key) => {
-    expect(refuseVariableName({ key, variableType: 'terraform' })).toBeUndefined();
+    expect(validateVariableName({ key, variableType: 'terraform' })).toBeUndefined();
   });
 
   it.each(['', '1a', 'a b', 'a=1\nb', 'count', 'for_each', 'version'])('%j is rejected', (key) => {
-    expect(refuseVariableName({ key, variableType: 'terraform' })?.reason).toBe('InvalidVariable');
+    expect(validateVariableName({ key, variableType: 'terraform' })?.reason).toBe('InvalidVariable');
   });
 });
 
 it('escapes strings so that HCL reads them literally', () => {
-  expect(hclText('a"b\\n${c}%{d}$${e}\n\u0007')).toBe('"a\\"b\\\\n$${c}%%{d}$$${e}\\n\\u0007"');
+  expect(toHclString('a"b\\n${c}%{d}$${e}\n\u0007')).toBe('"a\\"b\\\\n$${c}%%{d}$$${e}\\n\\u0007"');
 });
 
 it('writes only Terraform variables to files, with one file per expression', () => {
-  const files = variableFiles([
+  const files = renderVariableFiles([
     variable({ key: 'a', value: '${x}' }),
     variable({ key: 'b', value: '[1,\n2]', valueFormat: 'hcl' }),
     variable({ key: 'C', variableType: 'environment' }),
@@ -69,7 +69,7 @@ it('writes only Terraform variables to files, with one file per expression', () 
 
 it('treats sensitive values, their lines and the strings in their expressions as secrets [T5.5]', () => {
   expect(
-    secretTexts([
+    collectSecretValues([
       variable({ value: 'open' }),
       variable({ value: 'shut', sensitive: true }),
       variable({ value: '{ a = "in\\"ner", b = "$${x}" }', valueFormat: 'hcl', sensitive: true }),

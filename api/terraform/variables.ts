@@ -3,7 +3,7 @@ import type { Refusal } from '../core/refusal.js';
 import type { Variable } from './operation-terms.js';
 
 /** Environment variables that Drover sets for the engine. Workspace variables may not override them. */
-export const BUILT_ENVIRONMENT = [
+export const ENGINE_MANAGED_ENV_VARS = [
   'PATH',
   'HOME',
   'TMPDIR',
@@ -18,7 +18,7 @@ export const BUILT_ENVIRONMENT = [
 /**
  * Environment variables that change where state, plugins, logs or code come from. A trailing `*` matches any suffix.
  */
-export const REFUSED_ENVIRONMENT = [
+export const ENGINE_FORBIDDEN_ENV_VARS = [
   'TF_CLI_ARGS*',
   'TF_DATA_DIR',
   'TF_WORKSPACE',
@@ -49,29 +49,29 @@ const RESERVED_NAMES = new Set([
 ]);
 
 /** Returns an `InvalidVariable` refusal if a variable's name is not allowed. */
-export function refuseVariableName({
+export function validateVariableName({
   key,
   variableType,
 }: Pick<Variable, 'key' | 'variableType'>): Refusal | undefined {
-  const message = variableType === 'environment' ? refuseEnvironmentName(key) : refuseTerraformName(key);
+  const message = variableType === 'environment' ? validateEnvironmentName(key) : validateTerraformName(key);
   return message === undefined ? undefined : { reason: 'InvalidVariable', message };
 }
 
-function refuseEnvironmentName(key: string): string | undefined {
+function validateEnvironmentName(key: string): string | undefined {
   if (!ENVIRONMENT_NAME.test(key)) {
     return `environment variable ${JSON.stringify(key)}: a name may contain only letters, digits and _, and must not start with a digit`;
   }
   const upper = key.toUpperCase();
-  const isRefused = [...BUILT_ENVIRONMENT, ...REFUSED_ENVIRONMENT].some((name) =>
+  const isRefused = [...ENGINE_MANAGED_ENV_VARS, ...ENGINE_FORBIDDEN_ENV_VARS].some((name) =>
     name.endsWith('*') ? upper.startsWith(name.slice(0, -1)) : upper === name,
   );
   return isRefused
     ? `environment variable ${key} cannot be set by a workspace; the reserved names are ` +
-        [...BUILT_ENVIRONMENT, ...REFUSED_ENVIRONMENT].join(', ')
+        [...ENGINE_MANAGED_ENV_VARS, ...ENGINE_FORBIDDEN_ENV_VARS].join(', ')
     : undefined;
 }
 
-function refuseTerraformName(key: string): string | undefined {
+function validateTerraformName(key: string): string | undefined {
   if (!TERRAFORM_NAME.test(key)) {
     return `variable ${JSON.stringify(key)}: a name may contain only letters, digits, _ and -, and must start with a letter or _`;
   }
@@ -85,10 +85,10 @@ function refuseTerraformName(key: string): string | undefined {
  * which every user on the host can also read. Each HCL expression gets its own file, because two expressions in one
  * file could capture the value between them.
  */
-export function variableFiles(variables: readonly Variable[]): string[] {
+export function renderVariableFiles(variables: readonly Variable[]): string[] {
   const own = variables.filter(({ variableType }) => variableType === 'terraform');
   const texts = own.flatMap(({ key, value, valueFormat }) =>
-    valueFormat === 'hcl' ? [] : `${key} = ${hclText(value)}\n`,
+    valueFormat === 'hcl' ? [] : `${key} = ${toHclString(value)}\n`,
   );
   return [
     // Parentheses allow an expression to span lines.
@@ -100,7 +100,7 @@ export function variableFiles(variables: readonly Variable[]): string[] {
 }
 
 /** Quotes a value as an HCL string literal. */
-export function hclText(value: string): string {
+export function toHclString(value: string): string {
   const escaped = value.replaceAll(/["\\]|\p{Cc}|[$%]\{/gu, (part) => {
     if (part === '"' || part === '\\') return `\\${part}`;
     // `$${` and `%%{` escape sequences that would otherwise start a template.
@@ -119,20 +119,23 @@ const MIN_LINE = 8;
  * Returns the strings to redact from logs: sensitive values, the string literals in sensitive expressions, and the
  * individual lines of multi-line values, because engines relay subprocess output line by line.
  */
-export function secretTexts(variables: readonly Variable[]): string[] {
+export function collectSecretValues(variables: readonly Variable[]): string[] {
   return variables
     .filter(({ sensitive }) => sensitive)
-    .flatMap(({ value, valueFormat }) => [value, ...(valueFormat === 'hcl' ? textsIn(value) : [])])
+    .flatMap(({ value, valueFormat }) => [
+      value,
+      ...(valueFormat === 'hcl' ? extractStringLiterals(value) : []),
+    ])
     .flatMap((text) => {
       const lines = text.split('\n').map((line) => line.trim());
       return lines.length === 1 ? [text] : [text, ...lines.filter((line) => line.length >= MIN_LINE)];
     });
 }
 
-const textsIn = (expression: string): string[] =>
-  [...expression.matchAll(/"((?:[^"\\]|\\.)*)"/gs)].map(([, inner = '']) => unescaped(inner));
+const extractStringLiterals = (expression: string): string[] =>
+  [...expression.matchAll(/"((?:[^"\\]|\\.)*)"/gs)].map(([, inner = '']) => unescapeHcl(inner));
 
-const unescaped = (text: string): string =>
+const unescapeHcl = (text: string): string =>
   text
     .replaceAll(/\\(?:u([0-9a-fA-F]{4})|(.))/gs, (_, hex: string | undefined, letter: string | undefined) =>
       hex === undefined ? (UNESCAPED[letter ?? ''] ?? letter ?? '') : String.fromCharCode(parseInt(hex, 16)),

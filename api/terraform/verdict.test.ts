@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { InterruptCause, OperationEnd, OperationResult } from './operation-result.js';
-import { judgeApply, judgePlan } from './verdict.js';
+import { evaluateApplyResult, evaluatePlanResult } from './verdict.js';
 
 const result = (over: Partial<OperationResult>): OperationResult => ({
   operation: 'x',
@@ -111,13 +111,17 @@ describe('the verdict of an apply follows from its result [T8.7]', () => {
       { phase: 'cancelled', hasNoEffect: true },
     ],
   ] as [string, Partial<OperationResult>, object][])('%s', (_, found, verdict) => {
-    expect(judgeApply(result(found))).toMatchObject(verdict);
+    expect(evaluateApplyResult(result(found))).toMatchObject(verdict);
   });
 
   it('the worst of several matching cases wins', () => {
     const found = { state: { kind: 'torn', problem: 'x' }, interrupted: by('request') } as const;
-    expect(judgeApply(result({ ...found, end: exited(1) }))).toMatchObject({ reason: 'StateIncomplete' });
-    expect(judgeApply(result({ ...found, end: killed(false) }))).toMatchObject({ reason: 'EngineKilled' });
+    expect(evaluateApplyResult(result({ ...found, end: exited(1) }))).toMatchObject({
+      reason: 'StateIncomplete',
+    });
+    expect(evaluateApplyResult(result({ ...found, end: killed(false) }))).toMatchObject({
+      reason: 'EngineKilled',
+    });
   });
 });
 
@@ -178,6 +182,6 @@ describe('only the exit code decides whether a plan has changes [T6.1]', () => {
     ],
     ['runner lost', { end: { kind: 'runnerLost', spawning: false } }, { phase: 'lost' }],
   ] as [string, Partial<OperationResult>, object][])('%s', (_, found, verdict) => {
-    expect(judgePlan(result({ kind: 'plan', step: 'planning', ...found }))).toMatchObject(verdict);
+    expect(evaluatePlanResult(result({ kind: 'plan', step: 'planning', ...found }))).toMatchObject(verdict);
   });
 });

@@ -24,10 +24,10 @@ export type ApplyVerdict =
   | { phase: 'apply_unknown'; reason: 'StateIncomplete' | 'EngineKilled' | 'RunnerLost'; message: string };
 
 /** The errors that an engine reports, before it changes anything, when a plan was created from a different state. */
-const STALE = ['Saved plan is stale', 'Saved plan does not match the given state'];
+const STALE_PLAN_ERRORS = ['Saved plan is stale', 'Saved plan does not match the given state'];
 
 /** Evaluates a plan's result. Only the engine's exit code determines whether there are changes. */
-export function judgePlan(result: OperationResult): PlanVerdict {
+export function evaluatePlanResult(result: OperationResult): PlanVerdict {
   const { end, interrupted, step } = result;
   if (result.plan !== undefined) return { phase: 'planned', hasChanges: result.plan.hasChanges };
   if (end.kind === 'runnerLost') {
@@ -51,7 +51,7 @@ export function judgePlan(result: OperationResult): PlanVerdict {
   return {
     phase: 'failed',
     reason: step === 'init' ? 'InitFailed' : 'PlanFailed',
-    message: `${what}: ${firstError(result.diagnostics) ?? how}`,
+    message: `${what}: ${formatFirstDiagnosticError(result.diagnostics) ?? how}`,
   };
 }
 
@@ -59,7 +59,7 @@ export function judgePlan(result: OperationResult): PlanVerdict {
  * Evaluates an apply's result, once its last complete state is final. The worse outcome wins: if the state lacks a
  * created resource, the outcome is unknown regardless of the exit code.
  */
-export function judgeApply(result: OperationResult): ApplyVerdict {
+export function evaluateApplyResult(result: OperationResult): ApplyVerdict {
   const { end, state } = result;
   switch (end.kind) {
     case 'refused': {
@@ -113,11 +113,11 @@ export function judgeApply(result: OperationResult): ApplyVerdict {
       message: `${result.inDoubtCount} actions may have taken effect without being recorded in the state, such as ${first.action} ${first.address}`,
     };
   }
-  return end.end.code === 0 ? { phase: 'applied' } : judgeFailed(result);
+  return end.end.code === 0 ? { phase: 'applied' } : evaluateFailedApply(result);
 }
 
 /** Evaluates an apply that exited with code 1 and whose state matches its output. */
-function judgeFailed({ interrupted, diagnostics, serialGrew }: OperationResult): ApplyVerdict {
+function evaluateFailedApply({ interrupted, diagnostics, serialGrew }: OperationResult): ApplyVerdict {
   const partial = serialGrew === true ? ({ isPartial: true } as const) : {};
   if (interrupted !== undefined) {
     switch (interrupted.by) {
@@ -146,7 +146,9 @@ function judgeFailed({ interrupted, diagnostics, serialGrew }: OperationResult):
         };
     }
   }
-  const stale = diagnostics.find(({ severity, summary }) => severity === 'error' && STALE.includes(summary));
+  const stale = diagnostics.find(
+    ({ severity, summary }) => severity === 'error' && STALE_PLAN_ERRORS.includes(summary),
+  );
   if (stale !== undefined && serialGrew !== true) {
     return {
       phase: 'failed',
@@ -158,30 +160,30 @@ function judgeFailed({ interrupted, diagnostics, serialGrew }: OperationResult):
   return {
     phase: 'failed',
     reason: 'ApplyFailed',
-    message: firstError(diagnostics) ?? 'the engine exited with code 1',
+    message: formatFirstDiagnosticError(diagnostics) ?? 'the engine exited with code 1',
     ...partial,
   };
 }
 
 /** Formats the first error and its location as one line. */
-export function firstError(diagnostics: readonly Diagnostic[]): string | undefined {
+export function formatFirstDiagnosticError(diagnostics: readonly Diagnostic[]): string | undefined {
   const error = diagnostics.find(({ severity }) => severity === 'error');
   if (error === undefined) return undefined;
   const { summary, detail, file, line, address } = error;
-  const place = file === undefined ? address : line === undefined ? file : `${file}:${line}`;
+  const location = file === undefined ? address : line === undefined ? file : `${file}:${line}`;
   const text = detail === undefined ? summary : `${summary}: ${detail.split('\n')[0]}`;
-  return place === undefined ? text : `${place}: ${text}`;
+  return location === undefined ? text : `${location}: ${text}`;
 }
 
 /** Evaluates an apply from its record. Returns undefined if it is in progress or never started. */
-export function judgeApplyRecord(record: OperationRecord): ApplyVerdict | undefined {
+export function evaluateApplyRecord(record: OperationRecord): ApplyVerdict | undefined {
   switch (record.state) {
     case 'ended':
-      return judgeApply(record.result);
+      return evaluateApplyResult(record.result);
     case 'lost':
       return record.found === undefined
         ? { phase: 'apply_unknown', reason: 'RunnerLost', message: 'the outcome of the apply is unknown' }
-        : judgeApply(record.found);
+        : evaluateApplyResult(record.found);
     case 'prepared':
     case 'started':
     case 'revoked':

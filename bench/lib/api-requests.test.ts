@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { classOf, difference, parseApiCounters } from './api-requests.js';
+import { classifyRequest, counterDeltas, parseApiCounters } from './api-requests.js';
 
 const PAGE = `# HELP apiserver_request_total [STABLE] Counter of apiserver requests
 # TYPE apiserver_request_total counter
@@ -28,7 +28,7 @@ describe('API server counters', () => {
       ['a', 1],
       ['b', 2],
     ]);
-    expect([...difference(new Map([...before, ['a', 4], ['c', 5]]), before)]).toEqual([
+    expect([...counterDeltas(new Map([...before, ['a', 4], ['c', 5]]), before)]).toEqual([
       ['a', 3],
       ['c', 5],
     ]);
@@ -47,6 +47,6 @@ describe('classOf', () => {
     ['PUT leases', 'background'],
     ['PATCH nodes/status', 'background'],
   ])('classifies %s as %s', (counter, expected) => {
-    expect(classOf(counter)).toBe(expected);
+    expect(classifyRequest(counter)).toBe(expected);
   });
 });

@@ -35,7 +35,7 @@ export function parseApiCounters(text: string): ApiCounters {
     const total = line.startsWith('apiserver_request_total{');
     if (!total && !line.startsWith('apiserver_request_body_size_bytes_sum{')) continue;
     const end = line.lastIndexOf('}');
-    const labels = labelsOf(line.slice(line.indexOf('{') + 1, end));
+    const labels = parseLabels(line.slice(line.indexOf('{') + 1, end));
     const value = Number(line.slice(end + 1));
     const { resource = '', subresource = '', verb = '' } = labels;
     if (resource === '') continue;
@@ -46,21 +46,21 @@ export function parseApiCounters(text: string): ApiCounters {
   return counters;
 }
 
-function labelsOf(text: string): Record<string, string> {
+function parseLabels(text: string): Record<string, string> {
   return Object.fromEntries(
     [...text.matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g)].map(([, name = '', value = '']) => [name, value]),
   );
 }
 
 /** Returns the increase of each counter between two readings. Unchanged counters are omitted. */
-export function difference(
+export function counterDeltas(
   after: ReadonlyMap<string, number>,
   before: ReadonlyMap<string, number>,
 ): Map<string, number> {
   return new Map(
     [...after].flatMap(([key, value]) => {
-      const more = value - (before.get(key) ?? 0);
-      return more === 0 ? [] : [[key, more] as const];
+      const delta = value - (before.get(key) ?? 0);
+      return delta === 0 ? [] : [[key, delta] as const];
     }),
   );
 }
@@ -71,7 +71,7 @@ export type RequestClass = 'write' | 'event' | 'review' | 'read' | 'background';
  * Classifies a counter. A write changes an object, an event is a write of an Event, a review checks authentication or
  * permissions and changes nothing, and background is the control plane's own traffic.
  */
-export function classOf(counter: string): RequestClass {
+export function classifyRequest(counter: string): RequestClass {
   const [verb = '', resource = ''] = counter.split(' ');
   if (BACKGROUND.has(resource)) return 'background';
   if (!WRITES.has(verb)) return 'read';

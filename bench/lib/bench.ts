@@ -1,6 +1,6 @@
 import type { Peer } from '../peers/peer.js';
 import type { Figure } from './figures.js';
-import type { Progress } from './progress.js';
+import type { BenchProgress } from './progress.js';
 import type { Recorder } from './recorder.js';
 import type { System } from './system.js';
 
@@ -9,7 +9,7 @@ export interface Bench {
   system: System;
   peer: Peer;
   recorder: Recorder;
-  progress: Progress;
+  progress: BenchProgress;
   /** Returns the chosen value of a size that the scenario declares. */
   size(name: string): number;
   /** Commands that kill and restart the controller of an externally managed cluster. */

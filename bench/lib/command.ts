@@ -45,7 +45,7 @@ export async function installCommands(): Promise<InstalledCommands> {
 }
 
 /** A preload module that writes the process's resource usage to file descriptor 3 on exit. */
-const TELL_USAGE = `data:text/javascript,${encodeURIComponent(
+const REPORT_USAGE = `data:text/javascript,${encodeURIComponent(
   "import { writeSync } from 'node:fs'; process.on('exit', () => writeSync(3, JSON.stringify(process.resourceUsage())));",
 )}`;
 
@@ -54,20 +54,20 @@ const TELL_USAGE = `data:text/javascript,${encodeURIComponent(
  * @throws Error with its stderr if it fails
  */
 export async function runNode(cwd: string, args: readonly string[]): Promise<CommandUsage> {
-  const begun = performance.now();
-  const child = spawn(process.execPath, ['--import', TELL_USAGE, ...args], {
+  const startedAt = performance.now();
+  const child = spawn(process.execPath, ['--import', REPORT_USAGE, ...args], {
     cwd,
     stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
   });
-  const said = text(child.stderr as Readable);
-  const told = text(child.stdio[3] as Readable);
+  const stderr = text(child.stderr as Readable);
+  const usageJson = text(child.stdio[3] as Readable);
   const code = await new Promise<number | null>((resolve, reject) => {
     child.once('error', reject);
     child.once('exit', resolve);
   });
-  const ms = performance.now() - begun;
-  if (code !== 0) throw new Error(`"${args.slice(1).join(' ')}" exited with ${code}: ${await said}`);
-  const usage = JSON.parse(await told) as NodeJS.ResourceUsage;
+  const ms = performance.now() - startedAt;
+  if (code !== 0) throw new Error(`"${args.slice(1).join(' ')}" exited with ${code}: ${await stderr}`);
+  const usage = JSON.parse(await usageJson) as NodeJS.ResourceUsage;
   return {
     ms,
     cpuSeconds: (usage.userCPUTime + usage.systemCPUTime) / 1e6,
@@ -79,14 +79,14 @@ export async function runNode(cwd: string, args: readonly string[]): Promise<Com
  * Runs the commands round-robin, so that a load spike on the machine affects all of them equally.
  * @param commands the arguments of each command, by name
  */
-export async function timeInTurn(
+export async function timeCommandsInterleaved(
   run: InstalledCommands['run'],
-  shown: Record<string, readonly string[]>,
+  commands: Record<string, readonly string[]>,
   times: number,
 ): Promise<Figure[]> {
-  const used = new Map<string, CommandUsage[]>(Object.keys(shown).map((name) => [name, []]));
+  const used = new Map<string, CommandUsage[]>(Object.keys(commands).map((name) => [name, []]));
   for (let time = 0; time <= times; time += 1) {
-    for (const [name, args] of Object.entries(shown)) {
+    for (const [name, args] of Object.entries(commands)) {
       const usage = await run(args);
       // Discard the first round, which reads files from disk.
       if (time > 0) used.get(name)?.push(usage);

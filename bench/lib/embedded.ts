@@ -10,18 +10,18 @@ import { readEndpoints } from '../../local/endpoints.js';
 import type { Endpoints } from '../../local/endpoints.js';
 import { down, up } from '../../local/index.js';
 import type { ChildCommand, UpOptions } from '../../local/index.js';
-import { nodeProgram } from '../../local/node-program.js';
+import { buildNodeCommand } from '../../local/node-program.js';
 import { dataPaths } from '../../local/paths.js';
-import { openSite } from '../../local/placement/site-handle.js';
+import { openSimCluster } from '../../local/placement/site-handle.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import type { DataPaths } from '../../local/paths.js';
-import { isAlive, readState } from '../../local/state.js';
-import type { ProcessName, State } from '../../local/state.js';
-import { plant } from './etcd.js';
-import type { Progress } from './progress.js';
+import { isRecordedProcessAlive, readState } from '../../local/state.js';
+import type { ProcessName, LocalState } from '../../local/state.js';
+import { seedEtcd } from './etcd.js';
+import type { BenchProgress } from './progress.js';
 import { createReplicas } from './replicas.js';
 import { connectTemporal } from './system.js';
-import type { Embedded, System } from './system.js';
+import type { LocalEnvironmentControl, System } from './system.js';
 
 export interface EmbeddedOptions {
   /** If absent, a temporary directory is used and deleted afterwards. */
@@ -34,11 +34,11 @@ export interface EmbeddedOptions {
   env: Record<string, string>;
   /** The directory for CPU profiles of the bridge and the worker. */
   profile?: string;
-  progress: Progress;
+  progress: BenchProgress;
 }
 
 /** Processes that only Drover needs. Their cost must not be attributed to another controller. */
-const DROVERS_OWN: ReadonlySet<string> = new Set<ProcessName>([
+const DROVER_ONLY_PROCESSES: ReadonlySet<string> = new Set<ProcessName>([
   'temporal',
   'clusternet',
   'bridge',
@@ -52,9 +52,11 @@ export async function openEmbedded(options: EmbeddedOptions): Promise<System> {
   const dataDir = options.dataDir ?? (await mkdtemp(join(tmpdir(), 'drover-bench-')));
   const paths = dataPaths(dataDir);
   const state = await readState(paths.state);
-  const running = await Promise.all(Object.values(state?.processes ?? {}).map((record) => isAlive(record)));
+  const running = await Promise.all(
+    Object.values(state?.processes ?? {}).map((record) => isRecordedProcessAlive(record)),
+  );
   const wasUp = running.some(Boolean);
-  const upOptions = upOptionsOf(options, dataDir, wasUp ? state : undefined);
+  const upOptions = buildUpOptions(options, dataDir, wasUp ? state : undefined);
   const step = progress.begin(
     wasUp ? `using the running environment in ${dataDir}` : 'starting the local environment',
   );
@@ -72,46 +74,50 @@ export async function openEmbedded(options: EmbeddedOptions): Promise<System> {
       return { ...pidsOf(present, { withDrovers: controller }), ...replicas.pids() };
     },
     ...(controller && {
-      embedded: { ...controlOf(paths, upOptions), addReplicas: (count) => replicas.add(count) },
+      embedded: { ...createProcessControl(paths, upOptions), addReplicas: (count) => replicas.add(count) },
     }),
     async close() {
       await temporal?.connection.close();
-      if (!wasUp) await leave(options, dataDir);
+      if (!wasUp) await cleanUp(options, dataDir);
     },
   };
 }
 
 /** @param running the state of the running environment, if there is one */
-function upOptionsOf(options: EmbeddedOptions, dataDir: string, running: State | undefined): UpOptions {
+function buildUpOptions(
+  options: EmbeddedOptions,
+  dataDir: string,
+  running: LocalState | undefined,
+): UpOptions {
   const { controller, progress } = options;
   return {
     dataDir,
     ...(controller && {
       crdDir: join(packageRoot(), 'deploy', 'crds'),
-      bridge: programOf('crd-bridge', options),
-      worker: programOf('worker', options),
-      server: programOf('drover-server', { ...options, env: {} }),
+      bridge: buildCommand('crd-bridge', options),
+      worker: buildCommand('worker', options),
+      server: buildCommand('drover-server', { ...options, env: {} }),
     }),
     // A running environment cannot change how it stores its data.
     ephemeral: running === undefined ? !options.durable : running.mode.ephemeral,
     progress: (event) => {
-      if (event.kind === 'notice') progress.say(`  ${event.subject}: ${event.message}`);
+      if (event.kind === 'notice') progress.print(`  ${event.subject}: ${event.message}`);
     },
     env: { ...process.env, KUBECONFIG: undefined },
   };
 }
 
-function programOf(
-  room: 'crd-bridge' | 'worker' | 'drover-server',
+function buildCommand(
+  component: 'crd-bridge' | 'worker' | 'drover-server',
   { profile, env }: EmbeddedOptions,
 ): ChildCommand {
-  const main = join(packageRoot(), 'dist', 'programs', `${room}.js`);
+  const main = join(packageRoot(), 'dist', 'programs', `${component}.js`);
   if (!existsSync(main)) throw new Error(`${main} does not exist; run "npm run build"`);
   const profiling =
     profile === undefined
       ? []
-      : ['--cpu-prof', '--cpu-prof-dir', profile, '--cpu-prof-name', `${room}-${Date.now()}.cpuprofile`];
-  const started = nodeProgram(room, main, profiling);
+      : ['--cpu-prof', '--cpu-prof-dir', profile, '--cpu-prof-name', `${component}-${Date.now()}.cpuprofile`];
+  const started = buildNodeCommand(component, main, profiling);
   // With 100,000 executions, the bridge takes minutes to start.
   return { ...started, env: { ...started.env, ...env }, readyTimeoutMs: 600_000 };
 }
@@ -119,18 +125,22 @@ function programOf(
 function pidsOf({ pids }: Endpoints, { withDrovers }: { withDrovers: boolean }): Record<string, number> {
   return Object.fromEntries(
     Object.entries(pids).filter(
-      (entry): entry is [string, number] => entry[1] !== null && (withDrovers || !DROVERS_OWN.has(entry[0])),
+      (entry): entry is [string, number] =>
+        entry[1] !== null && (withDrovers || !DROVER_ONLY_PROCESSES.has(entry[0])),
     ),
   );
 }
 
 /** Returns functions that stop and restart the bridge and the worker individually. */
-function controlOf(paths: DataPaths, upOptions: UpOptions): Omit<Embedded, 'addReplicas'> {
+function createProcessControl(
+  paths: DataPaths,
+  upOptions: UpOptions,
+): Omit<LocalEnvironmentControl, 'addReplicas'> {
   async function end(name: 'bridge' | 'worker', signal: NodeJS.Signals): Promise<void> {
     const record = (await readState(paths.state))?.processes[name];
-    if (record === undefined || !(await isAlive(record))) return;
+    if (record === undefined || !(await isRecordedProcessAlive(record))) return;
     process.kill(record.pid, signal);
-    while (await isAlive(record)) await sleep(10);
+    while (await isRecordedProcessAlive(record)) await sleep(10);
   }
   return {
     kill: (name) => end(name, 'SIGKILL'),
@@ -145,13 +155,13 @@ function controlOf(paths: DataPaths, upOptions: UpOptions): Omit<Embedded, 'addR
         };
       await up({ ...upOptions, ...(bridge && { bridge }) });
     },
-    plant: (objects) => plant(paths, objects),
+    seedEtcd: (objects) => seedEtcd(paths, objects),
     async addSites() {
       // Nothing changes for an application without volumes, and reconciling 200 of them every five seconds takes most
       // of a core.
       await up({ ...upOptions, placement: { knobs: { vrgAgain: 3_600_000 } } });
     },
-    killSite: async (name) => (await openSite(paths.root, name)).kill(),
+    killSite: async (name) => (await openSimCluster(paths.root, name)).kill(),
     serverUrl: async () => (await readEndpoints(paths.endpoints))?.server ?? '',
     async readyUrl(name) {
       const port = (await readState(paths.state))?.ports[`${name}Health`];
@@ -161,10 +171,10 @@ function controlOf(paths: DataPaths, upOptions: UpOptions): Omit<Embedded, 'addR
 }
 
 /** Stops and deletes a temporary environment. One in a data directory that the user specified keeps running. */
-async function leave(options: EmbeddedOptions, dataDir: string): Promise<void> {
+async function cleanUp(options: EmbeddedOptions, dataDir: string): Promise<void> {
   const { progress } = options;
   if (options.dataDir !== undefined) {
-    progress.say(`left running: ${dataDir} (stop it with "drover down --data-dir ${dataDir}")`);
+    progress.print(`left running: ${dataDir} (stop it with "drover down --data-dir ${dataDir}")`);
     return;
   }
   const step = progress.begin('stopping the local environment');

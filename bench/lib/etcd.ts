@@ -10,10 +10,10 @@ import type { DataPaths } from '../../local/paths.js';
 import { readState } from '../../local/state.js';
 
 /** etcd accepts at most 128 operations and 1.5 MiB per transaction. */
-const AT_ONCE = 100;
+const BATCH_SIZE = 100;
 
 /** Stores custom resources of a namespaced kind whose plural ends in a plain `s`, as the API server would. */
-export async function plant(paths: DataPaths, objects: Iterable<TypedObject>): Promise<void> {
+export async function seedEtcd(paths: DataPaths, objects: Iterable<TypedObject>): Promise<void> {
   const [ca, cert, key] = await Promise.all(
     ['etcd-ca.crt', 'etcd-client.crt', 'etcd-client.key'].map((name) => readFile(join(paths.pki, name))),
   );
@@ -21,23 +21,23 @@ export async function plant(paths: DataPaths, objects: Iterable<TypedObject>): P
   const url = `https://127.0.0.1:${(await readState(paths.state))?.ports.etcd}/v3/kv/txn`;
   const puts: object[] = [];
   async function commit(): Promise<void> {
-    const answer = await request(url, {
+    const response = await request(url, {
       method: 'POST',
       dispatcher,
       body: JSON.stringify({ success: puts.splice(0) }),
     });
-    const text = await answer.body.text();
-    if (answer.statusCode !== 200) throw new Error(`etcd returned ${answer.statusCode}: ${text}`);
+    const text = await response.body.text();
+    if (response.statusCode !== 200) throw new Error(`etcd returned ${response.statusCode}: ${text}`);
   }
   try {
-    for (const object of objects) if (puts.push(putOf(object)) === AT_ONCE) await commit();
+    for (const object of objects) if (puts.push(buildPut(object)) === BATCH_SIZE) await commit();
     await commit();
   } finally {
     await dispatcher.close();
   }
 }
 
-function putOf(object: TypedObject): object {
+function buildPut(object: TypedObject): object {
   const { resourceVersion: _, ...metadata } = object.metadata;
   const [group] = object.apiVersion.split('/');
   const key = `/registry/${group}/${object.kind.toLowerCase()}s/${metadata.namespace}/${metadata.name}`;

@@ -29,7 +29,7 @@ export interface Figure {
 }
 
 /** Median, 90th and 99th percentile of times in milliseconds. */
-export function timesOf(prefix: string, values: readonly number[]): Figure[] {
+export function latencyFigures(prefix: string, values: readonly number[]): Figure[] {
   return [
     { name: `${prefix} p50`, value: median(values), unit: 'ms', better: 'lower' },
     { name: `${prefix} p90`, value: percentile(values, 90), unit: 'ms', better: 'lower' },

@@ -24,7 +24,7 @@ const SAMPLE = 3;
  * Reads the history sizes of a run and its stages from Temporal. Returns undefined if the workflow ID or Temporal is
  * not available.
  */
-export async function historyOf(bench: Bench, object: KubeObject): Promise<RunHistory | undefined> {
+export async function readRunHistory(bench: Bench, object: KubeObject): Promise<RunHistory | undefined> {
   const status = (object as { status?: { temporal?: { workflowId?: string }; stageStatuses?: unknown[] } })
     .status;
   const id = status?.temporal?.workflowId;
@@ -33,7 +33,7 @@ export async function historyOf(bench: Bench, object: KubeObject): Promise<RunHi
   const ids = [id, ...(status?.stageStatuses ?? []).map((_, index) => stageWorkflowId(id, index))];
   const history: RunHistory = { workflows: 0, events: 0, bytes: 0, largest: 0 };
   for (const workflowId of ids) {
-    const found = await sizeOf(client, workflowId);
+    const found = await readHistorySize(client, workflowId);
     if (found === undefined) continue;
     history.workflows += 1;
     history.events += found.events;
@@ -47,7 +47,7 @@ export async function historyOf(bench: Bench, object: KubeObject): Promise<RunHi
  * Calls the service directly, because a workflow handle would decode the memo, which needs keys if payloads are
  * encrypted.
  */
-async function sizeOf(
+async function readHistorySize(
   client: Client,
   workflowId: string,
 ): Promise<{ events: number; bytes: number } | undefined> {
@@ -72,7 +72,7 @@ export async function historyFigures(
 ): Promise<Figure[]> {
   const found: RunHistory[] = [];
   for (const object of objects.slice(0, SAMPLE)) {
-    const history = await historyOf(bench, object);
+    const history = await readRunHistory(bench, object);
     if (history !== undefined) found.push(history);
   }
   if (found.length === 0) return [];

@@ -1,22 +1,22 @@
 /** A hub with protected applications that have no volumes, so that their clusters respond immediately. */
 import type { History } from '@temporalio/common/proto-utils';
-import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
-import { homeOf, isAtRest } from '../../api/placement/control.js';
-import { specFor } from '../../api/placement/move.js';
+import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
+import { primaryClusterOf, isDrpcIdle } from '../../api/placement/control.js';
+import { buildMovePatch } from '../../api/placement/move.js';
 import { DRPC } from '../../api/placement/names.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import { applyObject } from '../../local/apply.js';
-import { KINDS } from '../../local/placement/kinds.js';
+import { SIM_KINDS } from '../../local/placement/kinds.js';
 import { samplePolicies, sampleProtection } from '../../local/placement/sample.js';
 import type { Bench } from './bench.js';
 import { watchObjects, type ObjectWatch } from './object-watch.js';
-import { writesOf } from './own-writes.js';
-import { during } from './progress.js';
-import { watchQuestions, type Questions } from './questions.js';
-import type { Embedded } from './system.js';
+import { countApiWrites } from './own-writes.js';
+import { withProgressStep } from './progress.js';
+import { watchViewLatency, type ViewLatency } from './questions.js';
+import type { LocalEnvironmentControl } from './system.js';
 
-export interface Hub {
-  embedded: Embedded;
+export interface PlacementHub {
+  embedded: LocalEnvironmentControl;
   controls: ObjectWatch<DRPlacementControl>;
   /** Deploys applications to east. @returns their names */
   deploy(count: number): Promise<string[]>;
@@ -31,45 +31,45 @@ export interface Hub {
   /** Returns the latest run of the application's workflow. A plan ends a workflow run. */
   run(name: string): Promise<{ events: number; history: () => Promise<History> }>;
   /** Measures how long views wait for their first result. */
-  watchQuestions(): Promise<Questions>;
+  watchViewLatency(): Promise<ViewLatency>;
   /** Returns the number of writes by the bridge and the worker so far. */
   writes(): Promise<number>;
 }
 
 const namespace = 'protected';
-const AT_ONCE = 10;
+const CONCURRENCY = 10;
 
 /** Turns a fresh local environment into a hub. No cleanup is needed, because the environment is deleted afterwards. */
-export async function openHub({ system, progress }: Bench): Promise<Hub> {
+export async function openPlacementHub({ system, progress }: Bench): Promise<PlacementHub> {
   const { kube, embedded, temporal } = system;
   if (embedded === undefined || temporal === undefined) throw new Error('a hub needs the local environment');
-  await during(progress, 'starting two clusters', () => embedded.addSites());
-  for (const object of [{ ...KINDS.namespace, metadata: { name: namespace } }, ...samplePolicies()])
+  await withProgressStep(progress, 'starting two clusters', () => embedded.addSites());
+  for (const object of [{ ...SIM_KINDS.namespace, metadata: { name: namespace } }, ...samplePolicies()])
     await applyObject(kube, object);
   const controls = await watchObjects<DRPlacementControl>(kube, DRPC, namespace);
-  const place: Hub['place'] = async (name, action, cluster) => {
+  const place: PlacementHub['place'] = async (name, action, cluster) => {
     const began = performance.now();
     await kube.patch(
       { ...DRPC, namespace, name },
-      { spec: specFor({ action, cluster, dryRun: false }) },
+      { spec: buildMovePatch({ action, cluster, dryRun: false }) },
       { kind: 'merge' },
     );
-    return (await controls.until(name, (control) => homeOf(control) === cluster)).at - began;
+    return (await controls.until(name, (control) => primaryClusterOf(control) === cluster)).at - began;
   };
   return {
     embedded,
     controls,
     async deploy(count) {
       const names = Array.from({ length: count }, (_, index) => `app-${controls.objects.size + index}`);
-      const open = names.values();
-      const lane = async (): Promise<void> => {
-        for (const name of open) {
+      const pending = names.values();
+      const deployNext = async (): Promise<void> => {
+        for (const name of pending) {
           for (const object of sampleProtection({ namespace, name })) await kube.create(object);
-          await controls.until(name, isAtRest);
+          await controls.until(name, isDrpcIdle);
         }
       };
-      await during(progress, `deploying ${count} applications`, () =>
-        Promise.all(Array.from({ length: AT_ONCE }, lane)),
+      await withProgressStep(progress, `deploying ${count} applications`, () =>
+        Promise.all(Array.from({ length: CONCURRENCY }, deployNext)),
       );
       return names;
     },
@@ -77,18 +77,21 @@ export async function openHub({ system, progress }: Bench): Promise<Hub> {
     async move(name, action, cluster) {
       const began = performance.now();
       const placed = await place(name, action, cluster);
-      return { placed, completed: (await controls.until(name, isAtRest)).at - began };
+      return { placed, completed: (await controls.until(name, isDrpcIdle)).at - began };
     },
     async run(name) {
       const { object } = await controls.until(name, () => true);
-      const workflow = temporal.client.workflow.getHandle(annotatedEpoch(object.metadata)?.workflowId ?? '');
+      const workflow = temporal.client.workflow.getHandle(
+        parseEpochAnnotation(object.metadata)?.workflowId ?? '',
+      );
       const { workflowId, runId, historyLength } = await workflow.describe();
       return {
         events: historyLength,
         history: () => temporal.client.workflow.getHandle(workflowId, runId).fetchHistory(),
       };
     },
-    watchQuestions: () => watchQuestions(kube, ['east', 'west']),
-    writes: async () => writesOf([await embedded.readyUrl('bridge'), await embedded.readyUrl('worker')]),
+    watchViewLatency: () => watchViewLatency(kube, ['east', 'west']),
+    writes: async () =>
+      countApiWrites([await embedded.readyUrl('bridge'), await embedded.readyUrl('worker')]),
   };
 }

@@ -2,15 +2,15 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Client } from '@temporalio/client';
-import { openHubs, type HubControl } from '../../local/hubs/control.js';
+import { openSimulatedHubs, type HubControl } from '../../local/hubs/control.js';
 import { hubPaths } from '../../local/hubs/records.js';
 import { down, up, type ChildCommand } from '../../local/index.js';
-import { nodeProgram } from '../../local/node-program.js';
+import { buildNodeCommand } from '../../local/node-program.js';
 import { dataPaths } from '../../local/paths.js';
 import { readState, type HubsOptions, type ProcessRecord } from '../../local/state.js';
 import { packageRoot } from '../../runtime/package-root.js';
-import { usageOf } from './processes.js';
-import { writesOf } from './own-writes.js';
+import { readProcessUsage } from './processes.js';
+import { countApiWrites } from './own-writes.js';
 import { sum } from './statistics.js';
 import { connectTemporal } from './system.js';
 
@@ -35,7 +35,7 @@ export async function withHubs<T>(
   const dataDir = await mkdtemp(join(tmpdir(), 'drover-bench-hubs-'));
   const quietly = { dataDir, progress: () => undefined };
   const program = (name: 'crd-bridge' | 'worker'): ChildCommand => {
-    const command = nodeProgram(name, join(packageRoot(), 'dist', 'programs', `${name}.js`));
+    const command = buildNodeCommand(name, join(packageRoot(), 'dist', 'programs', `${name}.js`));
     return { ...command, env: { ...command.env, ...env } };
   };
   try {
@@ -49,9 +49,9 @@ export async function withHubs<T>(
     });
     const { client, connection } = await connectTemporal(endpoints);
     return await work({
-      ...(await openHubs(dataDir)),
+      ...(await openSimulatedHubs(dataDir)),
       temporal: client,
-      usage: () => usageIn(dataDir, hubs.names),
+      usage: () => readHubUsage(dataDir, hubs.names),
     }).finally(() => void connection.close());
   } finally {
     await down({ ...quietly, graceMs: 0 });
@@ -59,18 +59,20 @@ export async function withHubs<T>(
   }
 }
 
-async function usageIn(dataDir: string, names: string[]): Promise<HubUsage> {
+async function readHubUsage(dataDir: string, names: string[]): Promise<HubUsage> {
   const paths = dataPaths(dataDir);
   const { temporal, bridge, worker } = (await readState(paths.state))?.processes ?? {};
   const hubs = await Promise.all(names.map((name) => readState(hubPaths(paths, name).state)));
   const agents = hubs.map((hub) => hub?.processes.hubAgent);
   const read = (records: (ProcessRecord | undefined)[], what: 'cpuSeconds' | 'peakMiB'): Promise<number[]> =>
-    Promise.all(records.map(async (record) => (await usageOf(record?.pid ?? 0))?.[what] ?? Number.NaN));
+    Promise.all(
+      records.map(async (record) => (await readProcessUsage(record?.pid ?? 0))?.[what] ?? Number.NaN),
+    );
   return {
     temporal: sum(await read([temporal], 'cpuSeconds')),
     'bridge and worker': sum(await read([bridge, worker], 'cpuSeconds')),
     agents: sum(await read(agents, 'cpuSeconds')),
     agentPeakMiB: Math.max(...(await read(agents, 'peakMiB'))),
-    writes: await writesOf(hubs.map((hub) => `http://127.0.0.1:${hub?.ports.hubAgent}`)),
+    writes: await countApiWrites(hubs.map((hub) => `http://127.0.0.1:${hub?.ports.hubAgent}`)),
   };
 }

@@ -5,8 +5,8 @@ import type { KubeObject } from '../../kube/object.js';
 import type { Acceptance, PlannedRun, RunPhase, RunShape } from '../peers/peer.js';
 import type { Bench } from './bench.js';
 import { watchObjects } from './object-watch.js';
-import type { ObjectWatch, Seen } from './object-watch.js';
-import { during } from './progress.js';
+import type { ObjectWatch, ObservedObject } from './object-watch.js';
+import { withProgressStep } from './progress.js';
 
 /** The load generator's maximum number of concurrent requests. */
 const PARALLEL = 24;
@@ -18,34 +18,34 @@ const MINUTE = 60_000;
  * Runs `work` for every item in order, up to `parallel` at a time.
  * @throws the first failure, after the calls in progress have finished
  */
-export async function forAll<T>(
+export async function forEachConcurrently<T>(
   items: readonly T[],
   work: (item: T) => Promise<unknown>,
   parallel = PARALLEL,
 ): Promise<void> {
-  const left = items.values();
+  const remaining = items.values();
   const failures: unknown[] = [];
-  const lane = async (): Promise<void> => {
-    for (const item of left) {
+  const drainQueue = async (): Promise<void> => {
+    for (const item of remaining) {
       if (failures.length > 0) return;
       await work(item).catch((error: unknown) => failures.push(error));
     }
   };
-  await Promise.all(Array.from({ length: Math.min(parallel, items.length) }, lane));
+  await Promise.all(Array.from({ length: Math.min(parallel, items.length) }, drainQueue));
   if (failures.length > 0) throw failures[0];
 }
 
 /** Fails with `message` if the work takes longer than `ms`. */
-export async function within<T>(ms: number, message: () => string, work: Promise<T>): Promise<T> {
-  const over = new AbortController();
-  const late = sleep(ms, undefined, { signal: over.signal }).then(() => {
+export async function withBenchTimeout<T>(ms: number, message: () => string, work: Promise<T>): Promise<T> {
+  const finished = new AbortController();
+  const timeout = sleep(ms, undefined, { signal: finished.signal }).then(() => {
     throw new Error(`${message()} within ${Math.round(ms / 1000)} s`);
   });
-  late.catch(() => undefined);
+  timeout.catch(() => undefined);
   try {
-    return await Promise.race([work, late]);
+    return await Promise.race([work, timeout]);
   } finally {
-    over.abort();
+    finished.abort();
   }
 }
 
@@ -70,12 +70,12 @@ async function createAccepted(
   );
   all.catch(() => undefined);
   try {
-    await during(
+    await withProgressStep(
       progress,
       text,
       async () => {
-        await forAll(objects, (object) => system.kube.create(object));
-        await within(
+        await forEachConcurrently(objects, (object) => system.kube.create(object));
+        await withBenchTimeout(
           MINUTE + objects.length * 500,
           () =>
             `only ${counter.accepted} of ${awaited.length} ${acceptance?.type.kind} were accepted by ${peer.title}`,
@@ -145,7 +145,8 @@ export const whenEnded = (
   bench: Bench,
   watch: ObjectWatch<KubeObject>,
   run: PlannedRun,
-): Promise<Seen<KubeObject>> => watch.until(run.name, (object) => isTerminal(bench.peer.phase(object)));
+): Promise<ObservedObject<KubeObject>> =>
+  watch.until(run.name, (object) => isTerminal(bench.peer.phase(object)));
 
 export const isTerminal = (phase: RunPhase): boolean => phase !== 'running';
 
@@ -155,7 +156,7 @@ export const isTerminal = (phase: RunPhase): boolean => phase !== 'running';
  * @param options.tolerant returns the runs that finished in time instead of throwing if some did not
  * @throws Error with the number of runs that did not finish in time
  */
-export async function execute(
+export async function executeRuns(
   bench: Bench,
   runs: readonly PlannedRun[],
   options: { parallel: number; limitMs: number; text: string; tolerant?: boolean },
@@ -163,7 +164,7 @@ export async function execute(
   const { peer, progress } = bench;
   const watch = await watchRuns(bench, runs[0]?.namespace ?? '');
   const ended: EndedRun[] = [];
-  const one = async (run: PlannedRun): Promise<void> => {
+  const startRun = async (run: PlannedRun): Promise<void> => {
     const end = whenEnded(bench, watch, run);
     end.catch(() => undefined);
     const createdAt = await createRun(bench, run);
@@ -175,15 +176,15 @@ export async function execute(
   };
   const all: Promise<void>[] = [];
   try {
-    await during(
+    await withProgressStep(
       progress,
       options.text,
       () =>
-        within(
+        withBenchTimeout(
           options.limitMs,
           () => `${runs.length - ended.length} of ${runs.length} runs did not finish`,
           (async () => {
-            await forAll(runs, one, options.parallel);
+            await forEachConcurrently(runs, startRun, options.parallel);
             await Promise.all(all);
           })(),
         ),

@@ -1,9 +1,9 @@
 import type { Bench } from './bench.js';
 import type { Figure } from './figures.js';
 import { historyFigures } from './history.js';
-import { execute, expectSuccess, prepareRuns } from './load.js';
+import { executeRuns, expectSuccess, prepareRuns } from './load.js';
 import type { EndedRun } from './load.js';
-import { measured } from './measure.js';
+import { measureCosts } from './measure.js';
 
 /** Describes a set of runs of one shape. */
 export interface RunsOptions {
@@ -41,19 +41,19 @@ export interface MeasuredRuns {
 export async function measureRuns(bench: Bench, options: RunsOptions): Promise<MeasuredRuns> {
   const { shape, prefix, count, warmUp = 0, parallel, limitMs, memory = false } = options;
   const planned = await prepareRuns(bench, { shape, count: count + warmUp });
-  const go = async (runs: typeof planned, text: string): Promise<EndedRun[]> => {
-    const ended = await execute(bench, runs, { parallel, limitMs, text });
+  const runBatch = async (runs: typeof planned, text: string): Promise<EndedRun[]> => {
+    const ended = await executeRuns(bench, runs, { parallel, limitMs, text });
     expectSuccess(bench, ended);
     return ended;
   };
-  if (warmUp > 0) await go(planned.slice(0, warmUp), `${prefix}, warming up`);
+  if (warmUp > 0) await runBatch(planned.slice(0, warmUp), `${prefix}, warming up`);
   let begun = 0;
-  const { value: ended, figures } = await measured(
+  const { value: ended, figures } = await measureCosts(
     bench,
     { prefix, runs: count, ownWrites: count, memory },
     () => {
       begun = performance.now();
-      return go(planned.slice(warmUp), options.text);
+      return runBatch(planned.slice(warmUp), options.text);
     },
   );
   const objects = ended.map(({ object }) => object);

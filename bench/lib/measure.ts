@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
-import { classOf, difference, readApiCounters } from './api-requests.js';
+import { classifyRequest, counterDeltas, readApiCounters } from './api-requests.js';
 import type { ApiCounters } from './api-requests.js';
 import type { Bench } from './bench.js';
 import type { Figure } from './figures.js';
-import { canMeasure, machineBusySeconds, resetPeak, usageOf } from './processes.js';
-import type { Usage } from './processes.js';
+import { canMeasureUsage, machineBusySeconds, resetPeak, readProcessUsage } from './processes.js';
+import type { ProcessUsage } from './processes.js';
 import { sum } from './statistics.js';
 
 /** Work done just after the last run has finished still counts toward it. */
@@ -28,7 +28,7 @@ export interface MeasureOptions {
 }
 
 /** Measures the CPU, memory and API requests of everything except the load generator while `work` runs. */
-export async function measured<T>(
+export async function measureCosts<T>(
   bench: Bench,
   options: MeasureOptions,
   work: () => Promise<T>,
@@ -36,7 +36,7 @@ export async function measured<T>(
   const pids = await bench.system.pids();
   await Promise.all(Object.values(pids).map(resetPeak));
   const requestsBefore = await apiCounters(bench);
-  const before = await usages(pids);
+  const before = await readUsages(pids);
   const own = process.cpuUsage();
   const [begun, busy] = [performance.now(), await machineBusySeconds()];
   const value = await work();
@@ -44,7 +44,7 @@ export async function measured<T>(
   const seconds = (performance.now() - begun) / 1000;
   const busyAfter = await machineBusySeconds();
   const ownCpu = process.cpuUsage(own);
-  const after = await usages(await bench.system.pids());
+  const after = await readUsages(await bench.system.pids());
   const requestsAfter = await apiCounters(bench);
   const ownSeconds = (ownCpu.user + ownCpu.system) / 1e6;
   const name = (text: string): string => (options.prefix === '' ? text : `${options.prefix} ${text}`);
@@ -68,11 +68,11 @@ export async function measured<T>(
   return { value, figures };
 }
 
-const perOf = ({ per = 'per run' }: MeasureOptions): string => (per === '' ? '' : ` ${per}`);
+const perSuffix = ({ per = 'per run' }: MeasureOptions): string => (per === '' ? '' : ` ${per}`);
 
-async function usages(pids: Record<string, number>): Promise<Map<string, Usage>> {
+async function readUsages(pids: Record<string, number>): Promise<Map<string, ProcessUsage>> {
   const read = await Promise.all(
-    Object.entries(pids).map(async ([name, pid]) => [name, await usageOf(pid)] as const),
+    Object.entries(pids).map(async ([name, pid]) => [name, await readProcessUsage(pid)] as const),
   );
   return new Map(read.flatMap(([name, usage]) => (usage === undefined ? [] : [[name, usage]])));
 }
@@ -87,7 +87,7 @@ async function apiCounters(bench: Bench): Promise<ApiCounters | undefined> {
 }
 
 /** A process that was restarted in between counts from its start. */
-const cpuBetween = (before: Usage | undefined, after: Usage): number =>
+const cpuBetween = (before: ProcessUsage | undefined, after: ProcessUsage): number =>
   after.cpuSeconds - (before?.pid === after.pid ? before.cpuSeconds : 0);
 
 /** The processes whose CPU time is shown in the table. */
@@ -96,15 +96,15 @@ const SHOWN = new Set(['bridge', 'worker', 'controller', 'temporal', 'apiserver'
 const MEMORY_SHOWN = new Set(['bridge', 'worker', 'controller']);
 
 function cpuFigures(
-  before: ReadonlyMap<string, Usage>,
-  after: ReadonlyMap<string, Usage>,
+  before: ReadonlyMap<string, ProcessUsage>,
+  after: ReadonlyMap<string, ProcessUsage>,
   options: MeasureOptions,
   name: (text: string) => string,
   ownSeconds: number,
 ): Figure[] {
   const { runs } = options;
-  const per = perOf(options);
-  if (!canMeasure || after.size === 0) return [];
+  const per = perSuffix(options);
+  if (!canMeasureUsage || after.size === 0) return [];
   const each = [...after].map(
     ([process, usage]) => [process, cpuBetween(before.get(process), usage)] as const,
   );
@@ -123,7 +123,7 @@ function cpuFigures(
 }
 
 function memoryFigures(
-  after: ReadonlyMap<string, Usage>,
+  after: ReadonlyMap<string, ProcessUsage>,
   { memory }: MeasureOptions,
   name: (text: string) => string,
 ): Figure[] {
@@ -149,12 +149,12 @@ function requestFigures(
   name: (text: string) => string,
 ): Figure[] {
   const { runs, ownWrites } = options;
-  const per = perOf(options);
-  const counts = difference(after.requests, before.requests);
-  const total = (wanted: ReturnType<typeof classOf>): number =>
-    sum([...counts].flatMap(([counter, count]) => (classOf(counter) === wanted ? [count] : [])));
-  const bytes = difference(after.bodyBytes, before.bodyBytes);
-  const row = (text: string, count: number, shown: boolean): Figure => ({
+  const per = perSuffix(options);
+  const counts = counterDeltas(after.requests, before.requests);
+  const total = (wanted: ReturnType<typeof classifyRequest>): number =>
+    sum([...counts].flatMap(([counter, count]) => (classifyRequest(counter) === wanted ? [count] : [])));
+  const bytes = counterDeltas(after.bodyBytes, before.bodyBytes);
+  const requestFigure = (text: string, count: number, shown: boolean): Figure => ({
     name: name(text),
     value: count / runs,
     unit: 'requests',
@@ -162,11 +162,11 @@ function requestFigures(
     ...(!shown && { detail: true }),
   });
   return [
-    row(`API writes${per}`, total('write') - ownWrites, true),
-    row(`Events${per}`, total('event'), true),
-    row(`API reviews${per}`, total('review'), false),
-    row(`API reads${per}`, total('read'), false),
-    ...[...counts].map(([counter, count]) => row(`API ${counter}${per}`, count, false)),
+    requestFigure(`API writes${per}`, total('write') - ownWrites, true),
+    requestFigure(`Events${per}`, total('event'), true),
+    requestFigure(`API reviews${per}`, total('review'), false),
+    requestFigure(`API reads${per}`, total('read'), false),
+    ...[...counts].map(([counter, count]) => requestFigure(`API ${counter}${per}`, count, false)),
     ...[...bytes].map(([resource, size]): Figure => ({
       name: name(`${BODY_BYTES}${per}, ${resource}`),
       value: size / runs / 1024,

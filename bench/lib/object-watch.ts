@@ -5,7 +5,7 @@ import type { KubeObject } from '../../kube/object.js';
 import type { WatchEvent } from '../../kube/watch.js';
 
 /** An observed object and the `performance.now()` time of the observation. */
-export interface Seen<T> {
+export interface ObservedObject<T> {
   object: T;
   at: number;
 }
@@ -13,11 +13,11 @@ export interface Seen<T> {
 /** One watch over the objects of a kind in a namespace. */
 export interface ObjectWatch<T> {
   /** The newest state of each object, by name. */
-  readonly objects: ReadonlyMap<string, Seen<T>>;
+  readonly objects: ReadonlyMap<string, ObservedObject<T>>;
   /** Resolves with the current or next state of an object that satisfies the predicate. */
-  until(name: string, what: (object: T) => boolean): Promise<Seen<T>>;
+  until(name: string, predicate: (object: T) => boolean): Promise<ObservedObject<T>>;
   /** Calls the listener on every change. Returns a function that unsubscribes. */
-  onChange(listener: (seen: Seen<T>) => void): () => void;
+  onChange(listener: (seen: ObservedObject<T>) => void): () => void;
   /** How many times the watch had to relist. Changes during a gap were observed late. */
   readonly gaps: number;
   /**
@@ -28,8 +28,8 @@ export interface ObjectWatch<T> {
 }
 
 interface Waiter<T> {
-  what: (object: T) => boolean;
-  resolve: (seen: Seen<T>) => void;
+  predicate: (object: T) => boolean;
+  resolve: (seen: ObservedObject<T>) => void;
   reject: (error: unknown) => void;
 }
 
@@ -39,20 +39,20 @@ export async function watchObjects<T extends Cacheable>(
   type: { apiVersion: string; kind: string },
   namespace: string,
 ): Promise<ObjectWatch<T>> {
-  const objects = new Map<string, Seen<T>>();
+  const objects = new Map<string, ObservedObject<T>>();
   const waiters = new Map<string, Set<Waiter<T>>>();
-  const listeners = new Set<(seen: Seen<T>) => void>();
+  const listeners = new Set<(seen: ObservedObject<T>) => void>();
   const stop = new AbortController();
   const state = { gaps: 0, broken: undefined as unknown };
 
-  const see = (object: T): void => {
+  const record = (object: T): void => {
     const seen = { object, at: performance.now() };
     const { name } = object.metadata;
     objects.set(name, seen);
     for (const listener of listeners) listener(seen);
     const waiting = waiters.get(name);
     for (const waiter of waiting ?? []) {
-      if (!waiter.what(object)) continue;
+      if (!waiter.predicate(object)) continue;
       waiting?.delete(waiter);
       waiter.resolve(seen);
     }
@@ -60,7 +60,7 @@ export async function watchObjects<T extends Cacheable>(
   };
   const listAll = async (): Promise<string> => {
     const { metadata, items } = await kube.list<T>(type, { namespace });
-    for (const item of items) see(item);
+    for (const item of items) record(item);
     return metadata.resourceVersion;
   };
   const follow = async (from: string): Promise<void> => {
@@ -69,7 +69,7 @@ export async function watchObjects<T extends Cacheable>(
         for await (const event of kube.watch<T>(type, { namespace, resourceVersion, signal: stop.signal })) {
           resourceVersion =
             (event as WatchEvent<KubeObject>).object.metadata.resourceVersion ?? resourceVersion;
-          if (event.type === 'ADDED' || event.type === 'MODIFIED') see(event.object);
+          if (event.type === 'ADDED' || event.type === 'MODIFIED') record(event.object);
           else if (event.type === 'DELETED') objects.delete(event.object.metadata.name);
         }
       } catch (error) {
@@ -90,14 +90,14 @@ export async function watchObjects<T extends Cacheable>(
     get gaps() {
       return state.gaps;
     },
-    until(name, what) {
+    until(name, predicate) {
       const known = objects.get(name);
-      if (known !== undefined && what(known.object)) return Promise.resolve(known);
+      if (known !== undefined && predicate(known.object)) return Promise.resolve(known);
       if (state.broken !== undefined)
         return Promise.reject(new Error(`the watch of ${type.kind} is broken`, { cause: state.broken }));
       return new Promise((resolve, reject) => {
         const waiting = waiters.get(name) ?? new Set();
-        waiters.set(name, waiting.add({ what, resolve, reject }));
+        waiters.set(name, waiting.add({ predicate, resolve, reject }));
       });
     },
     onChange(listener) {

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { describe, expect, it, vi } from 'vitest';
-import { canMeasure, cpuSecondsOf, memoryOf, usageOf } from './processes.js';
+import { canMeasureUsage, cpuSecondsOf, parseMemory, readProcessUsage } from './processes.js';
 
 describe('process usage from /proc', () => {
   it('sums user and system time, including that of exited children, for any process name', () => {
@@ -9,24 +9,29 @@ describe('process usage from /proc', () => {
     expect(cpuSecondsOf(`${before} 150 50 7 8 20 0 11 0 123456 1 2`)).toBe(2.15);
   });
   it('converts memory from KiB to MiB', () => {
-    expect(memoryOf('Name:\tnode\nVmPeak:\t9999999 kB\nVmHWM:\t  204800 kB\nVmRSS:\t  102400 kB\n')).toEqual({
+    expect(
+      parseMemory('Name:\tnode\nVmPeak:\t9999999 kB\nVmHWM:\t  204800 kB\nVmRSS:\t  102400 kB\n'),
+    ).toEqual({
       rssMiB: 100,
       peakMiB: 200,
     });
   });
-  it.runIf(canMeasure)('measures the current process and returns undefined for an unknown PID', async () => {
-    const usage = await usageOf(process.pid);
-    expect(usage?.cpuSeconds).toBeGreaterThan(0);
-    expect(usage?.peakMiB).toBeGreaterThanOrEqual((usage?.rssMiB ?? 0) * 0.5);
-    expect(await usageOf(2 ** 30)).toBeUndefined();
-  });
-  it.runIf(canMeasure)('includes the CPU time of child processes', async () => {
+  it.runIf(canMeasureUsage)(
+    'measures the current process and returns undefined for an unknown PID',
+    async () => {
+      const usage = await readProcessUsage(process.pid);
+      expect(usage?.cpuSeconds).toBeGreaterThan(0);
+      expect(usage?.peakMiB).toBeGreaterThanOrEqual((usage?.rssMiB ?? 0) * 0.5);
+      expect(await readProcessUsage(2 ** 30)).toBeUndefined();
+    },
+  );
+  it.runIf(canMeasureUsage)('includes the CPU time of child processes', async () => {
     const script = 'n=0; while [ $n -lt 300000 ]; do n=$((n+1)); done; read wait';
     const shell = spawn('sh', ['-c', `sh -c '${script}'; exit`], { stdio: ['pipe', 'ignore', 'ignore'] });
     try {
       await vi.waitFor(
         async () => {
-          expect((await usageOf(shell.pid ?? 0))?.cpuSeconds).toBeGreaterThan(0.05);
+          expect((await readProcessUsage(shell.pid ?? 0))?.cpuSeconds).toBeGreaterThan(0.05);
         },
         { timeout: 20_000, interval: 50 },
       );

@@ -4,7 +4,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 /** Linux reports CPU time to user space in hundredths of a second, regardless of the kernel's tick rate. */
 const TICKS_PER_SECOND = 100;
 
-export interface Usage {
+export interface ProcessUsage {
   pid: number;
   /** User and system CPU seconds since the process started, including its child processes. */
   cpuSeconds: number;
@@ -14,16 +14,20 @@ export interface Usage {
 }
 
 /** Whether usage can be read on this platform. */
-export const canMeasure = process.platform === 'linux';
+export const canMeasureUsage = process.platform === 'linux';
 
 /** Reads the usage of a process. Returns undefined if it has exited or this is not Linux. */
-export async function usageOf(pid: number): Promise<Usage | undefined> {
+export async function readProcessUsage(pid: number): Promise<ProcessUsage | undefined> {
   try {
     const [stat, status] = await Promise.all([
       readFile(`/proc/${pid}/stat`, 'utf8'),
       readFile(`/proc/${pid}/status`, 'utf8'),
     ]);
-    return { pid, cpuSeconds: cpuSecondsOf(stat) + (await cpuSecondsOfChildren(pid)), ...memoryOf(status) };
+    return {
+      pid,
+      cpuSeconds: cpuSecondsOf(stat) + (await cpuSecondsOfChildren(pid)),
+      ...parseMemory(status),
+    };
   } catch {
     return undefined;
   }
@@ -38,7 +42,7 @@ async function cpuSecondsOfChildren(pid: number): Promise<number> {
       children
         .split(' ')
         .filter((child) => child !== '')
-        .map((child) => usageOf(Number(child))),
+        .map((child) => readProcessUsage(Number(child))),
     );
     sum += used.reduce((total, usage) => total + (usage?.cpuSeconds ?? 0), 0);
   }
@@ -59,7 +63,7 @@ function secondsIn(stat: string, count: number): number {
 }
 
 /** Parses the resident memory and its peak from a `/proc/PID/status` file. */
-export function memoryOf(status: string): { rssMiB: number; peakMiB: number } {
+export function parseMemory(status: string): { rssMiB: number; peakMiB: number } {
   const kib = (name: string): number =>
     Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(status)?.[1] ?? 0);
   return { rssMiB: kib('VmRSS') / 1024, peakMiB: kib('VmHWM') / 1024 };

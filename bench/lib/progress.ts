@@ -1,24 +1,24 @@
 /** Reports progress to the user. */
-export interface Progress {
+export interface BenchProgress {
   /** Prints a permanent line. */
-  say(text: string): void;
+  print(text: string): void;
   /** Starts a long step, which is shown repeatedly until `end` is called. `done` returns its progress. */
   begin(text: string, done?: () => string): { end(): void };
 }
 
 /** Without a terminal, a long step is reported only this often, in milliseconds. */
-const QUIET_MS = 10_000;
+const NON_TTY_INTERVAL_MS = 10_000;
 const REDRAW_MS = 500;
 
 /** Writes progress to a stream: one redrawn line on a terminal, and otherwise a periodic line. */
-export function createProgress(stream: NodeJS.WriteStream): Progress {
+export function createProgress(stream: NodeJS.WriteStream): BenchProgress {
   const drawn = { width: 0 };
   const clear = (): void => {
     if (drawn.width > 0) stream.write(`\r${' '.repeat(drawn.width)}\r`);
     drawn.width = 0;
   };
   return {
-    say(text) {
+    print(text) {
       clear();
       stream.write(`${text}\n`);
     },
@@ -37,7 +37,7 @@ export function createProgress(stream: NodeJS.WriteStream): Progress {
           stream.write(cut);
           drawn.width = cut.length;
         },
-        stream.isTTY ? REDRAW_MS : QUIET_MS,
+        stream.isTTY ? REDRAW_MS : NON_TTY_INTERVAL_MS,
       );
       return {
         end() {
@@ -50,8 +50,8 @@ export function createProgress(stream: NodeJS.WriteStream): Progress {
 }
 
 /** Runs `work` and shows it as a progress step. */
-export async function during<T>(
-  progress: Progress,
+export async function withProgressStep<T>(
+  progress: BenchProgress,
   text: string,
   work: () => Promise<T>,
   done?: () => string,

@@ -37,7 +37,7 @@ export async function startRecorder(options: { host?: string; port?: number } = 
   const host = options.host ?? '127.0.0.1';
   let calls: Call[] = [];
   const listeners = new Set<(call: Call) => void>();
-  const tell = (call: Call): void => {
+  const notify = (call: Call): void => {
     for (const listener of listeners) listener(call);
   };
   const server = createServer((request, response) => {
@@ -49,17 +49,17 @@ export async function startRecorder(options: { host?: string; port?: number } = 
       at: performance.now(),
     };
     calls.push(call);
-    tell(call);
+    notify(call);
     request.resume();
-    const answer = (): void => {
+    const respond = (): void => {
       response.writeHead(200, { 'content-type': 'application/json' });
       response.end('{"ok":true}');
       call.answeredAt = performance.now();
-      tell(call);
+      notify(call);
     };
-    const delay = delayOf(url.searchParams.get('delay'));
-    const timer = delay === 0 ? undefined : setTimeout(answer, delay);
-    if (timer === undefined) answer();
+    const delay = parseDelay(url.searchParams.get('delay'));
+    const timer = delay === 0 ? undefined : setTimeout(respond, delay);
+    if (timer === undefined) respond();
     response.on('close', () => {
       if (response.writableEnded) return;
       clearTimeout(timer);
@@ -96,7 +96,7 @@ export async function startRecorder(options: { host?: string; port?: number } = 
 }
 
 /** Parses a delay in milliseconds. A range such as `3000-7000` yields a random value within it. */
-function delayOf(text: string | null): number {
-  const [least = 0, most = least] = (text ?? '0').split('-').map(Number);
-  return least + Math.random() * (most - least);
+function parseDelay(text: string | null): number {
+  const [min = 0, max = min] = (text ?? '0').split('-').map(Number);
+  return min + Math.random() * (max - min);
 }

@@ -15,13 +15,13 @@ export interface System {
   /** The PIDs of the system's local processes, by name. */
   pids(): Promise<Record<string, number>>;
   /** Absent if the processes are managed externally. */
-  embedded?: Embedded;
+  embedded?: LocalEnvironmentControl;
   /** Stops whatever was started for this system, and disconnects. */
   close(): Promise<void>;
 }
 
 /** Controls the processes of a local environment. */
-export interface Embedded {
+export interface LocalEnvironmentControl {
   /** Kills a process to simulate a crash. Resolves when it has exited. */
   kill(name: 'bridge' | 'worker'): Promise<void>;
   /** Stops a process gracefully. */
@@ -33,7 +33,7 @@ export interface Embedded {
    */
   restore(bridge?: { heapMiB: number; env?: Record<string, string> }): Promise<void>;
   /** Writes objects directly to etcd. */
-  plant(objects: Iterable<TypedObject>): Promise<void>;
+  seedEtcd(objects: Iterable<TypedObject>): Promise<void>;
   /**
    * Starts `count` more bridges and workers, which share the work with the first ones. Resolves when all of them are
    * ready. Only the first bridge serves admission.
@@ -62,7 +62,7 @@ export async function connectTemporal(endpoints: {
 }
 
 /** Connects to an externally managed cluster. */
-export async function openCluster(options: {
+export async function openExternalSystem(options: {
   kubeconfig: string;
   temporal?: string;
   temporalNamespace: string;

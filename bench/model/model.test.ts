@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
-import type { Results } from '../report/results.js';
-import { predict, predictTogether } from './model.js';
-import { modelLines } from './report.js';
+import type { BenchResults } from '../report/results.js';
+import { predictFleetFailover, predictOnOneMachine } from './model.js';
+import { formatModelReport } from './report.js';
 
 const costs = { temporal: 0.2, worker: 0.1, bridge: 0.04, apiserver: 0.1, etcd: 0.02 };
 const fleet = { clusters: 100, plans: 50, clusterCores: 2, workers: 1, temporalCores: 8, databaseCores: 4 };
 
 it('predicts that shared components are the bottleneck of a large fleet', () => {
-  const { seconds, passages, runs, runsPerMinute } = predict(costs, fleet);
+  const { seconds, passages, runs, runsPerMinute } = predictFleetFailover(costs, fleet);
   expect(runs).toBe(5000);
   expect(passages[0]?.name).toBe('Temporal, 8 cores for all');
   expect(seconds).toBeCloseTo((5000 * 0.2) / 8 / 0.85);
@@ -15,30 +15,34 @@ it('predicts that shared components are the bottleneck of a large fleet', () => 
 });
 
 it('includes the database only if it was measured', () => {
-  expect(predict(costs, fleet).passages.map(({ name }) => name)).not.toContain('PostgreSQL, 4 cores for all');
+  expect(predictFleetFailover(costs, fleet).passages.map(({ name }) => name)).not.toContain(
+    'PostgreSQL, 4 cores for all',
+  );
   const measured = { ...costs, postgres: 0.15 };
-  expect(predict(measured, fleet).passages[0]).toEqual({
+  expect(predictFleetFailover(measured, fleet).passages[0]).toEqual({
     name: 'PostgreSQL, 4 cores for all',
     seconds: (5000 * 0.15) / 4 / 0.85,
   });
-  expect(predictTogether(measured, { cores: 2, runs: 100 })).toBeCloseTo((100 * 0.61) / 2 / 0.85);
+  expect(predictOnOneMachine(measured, { cores: 2, runs: 100 })).toBeCloseTo((100 * 0.61) / 2 / 0.85);
 });
 
 it('predicts that a single cluster is limited by its cores, or by one thread if it has spare cores', () => {
   const alone = { ...fleet, clusters: 1 };
-  expect(predict(costs, alone).passages[0]?.name).toBe('a cluster, 2 cores');
+  expect(predictFleetFailover(costs, alone).passages[0]?.name).toBe('a cluster, 2 cores');
   const large = { ...alone, clusterCores: 64, temporalCores: 64 };
-  expect(predict(costs, large).passages[0]?.name).toBe('workflow thread of the worker of a cluster');
-  expect(predict(costs, { ...large, workers: 4 }).passages[0]?.name).toBe(
+  expect(predictFleetFailover(costs, large).passages[0]?.name).toBe(
+    'workflow thread of the worker of a cluster',
+  );
+  expect(predictFleetFailover(costs, { ...large, workers: 4 }).passages[0]?.name).toBe(
     'the bridge of a cluster, one thread',
   );
 });
 
 it('sums all costs when everything runs on one machine', () => {
-  expect(predictTogether(costs, { cores: 2, runs: 100 })).toBeCloseTo((100 * 0.46) / 2 / 0.85);
+  expect(predictOnOneMachine(costs, { cores: 2, runs: 100 })).toBeCloseTo((100 * 0.46) / 2 / 0.85);
 });
 
-function results(names: Record<string, number>): Results {
+function results(names: Record<string, number>): BenchResults {
   const figures = Object.entries(names).map(([name, value]) => ({
     name,
     unit: 's' as const,
@@ -50,11 +54,11 @@ function results(names: Record<string, number>): Results {
   return {
     machine: { cpu: 'x', cores: 2, memoryGiB: 8, platform: 'linux x64' },
     scenarios: [{ scenario: 'throughput', figures }],
-  } as unknown as Results;
+  } as unknown as BenchResults;
 }
 
 it('reads a measurement and compares the prediction with it', () => {
-  const lines = modelLines(
+  const lines = formatModelReport(
     results({
       '3x3 throughput': 200,
       '3x3 all ended after': 30,
@@ -72,7 +76,7 @@ it('reads a measurement and compares the prediction with it', () => {
 });
 
 it('reports a missing figure', () => {
-  expect(() => modelLines(results({}), { shape: '3x3', fleet })).toThrow(
+  expect(() => formatModelReport(results({}), { shape: '3x3', fleet })).toThrow(
     'no figure "3x3 CPU per run, temporal" in the throughput scenario; create one with: npm run bench -- throughput --out FILE',
   );
 });

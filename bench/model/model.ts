@@ -32,15 +32,15 @@ export interface Fleet {
 /**
  * The share of a machine's CPU time that a burst was measured to use. For the rest, the processes wait for each other.
  */
-export const USABLE = 0.85;
+export const USABLE_CPU_SHARE = 0.85;
 /**
  * The share of a worker's CPU time that is spent on its single workflow thread. More workers speed this up, but more
  * cores do not. Taken from a profile of 100 concurrent 3x3 runs (three stages of three actions).
  */
-export const WORKFLOW_THREAD = 0.5;
+export const WORKFLOW_THREAD_SHARE = 0.5;
 
 /** A resource that all runs, or all runs of one cluster, compete for. */
-export interface Passage {
+export interface Bottleneck {
   name: string;
   /** The seconds until the last run finishes, if this were the only bottleneck. */
   seconds: number;
@@ -50,34 +50,37 @@ export interface Passage {
 export interface Prediction {
   runs: number;
   /** The bottlenecks, slowest first. */
-  passages: Passage[];
+  passages: Bottleneck[];
   seconds: number;
   runsPerMinute: number;
 }
 
 /** Predicts the failover time of a fleet from the cost of one run. */
-export function predict(costs: RunCosts, fleet: Fleet): Prediction {
+export function predictFleetFailover(costs: RunCosts, fleet: Fleet): Prediction {
   const { clusters, plans, clusterCores, workers, temporalCores, databaseCores } = fleet;
   const { postgres = 0 } = costs;
   const runs = clusters * plans;
   const inCluster = costs.worker + costs.bridge + costs.apiserver + costs.etcd;
-  const passages: Passage[] = [
+  const passages: Bottleneck[] = [
     {
       name: `Temporal, ${temporalCores} cores for all`,
-      seconds: (runs * costs.temporal) / temporalCores / USABLE,
+      seconds: (runs * costs.temporal) / temporalCores / USABLE_CPU_SHARE,
     },
     ...(postgres === 0
       ? []
       : [
           {
             name: `PostgreSQL, ${databaseCores} cores for all`,
-            seconds: (runs * postgres) / databaseCores / USABLE,
+            seconds: (runs * postgres) / databaseCores / USABLE_CPU_SHARE,
           },
         ]),
-    { name: `a cluster, ${clusterCores} cores`, seconds: (plans * inCluster) / clusterCores / USABLE },
+    {
+      name: `a cluster, ${clusterCores} cores`,
+      seconds: (plans * inCluster) / clusterCores / USABLE_CPU_SHARE,
+    },
     {
       name: `workflow thread of ${workers === 1 ? 'the worker' : `${workers} workers`} of a cluster`,
-      seconds: (plans * costs.worker * WORKFLOW_THREAD) / workers,
+      seconds: (plans * costs.worker * WORKFLOW_THREAD_SHARE) / workers,
     },
     { name: 'the bridge of a cluster, one thread', seconds: plans * costs.bridge },
   ].sort((a, b) => b.seconds - a.seconds);
@@ -86,7 +89,11 @@ export function predict(costs: RunCosts, fleet: Fleet): Prediction {
 }
 
 /** Predicts the time when everything runs on one machine, as in the benchmark. It is used to validate the model. */
-export function predictTogether(costs: RunCosts, machine: { cores: number; runs: number }): number {
+export function predictOnOneMachine(costs: RunCosts, machine: { cores: number; runs: number }): number {
   const { temporal, worker, bridge, apiserver, etcd, postgres = 0 } = costs;
-  return (machine.runs * (temporal + worker + bridge + apiserver + etcd + postgres)) / machine.cores / USABLE;
+  return (
+    (machine.runs * (temporal + worker + bridge + apiserver + etcd + postgres)) /
+    machine.cores /
+    USABLE_CPU_SHARE
+  );
 }

@@ -1,5 +1,5 @@
-import type { Results } from '../report/results.js';
-import { predict, predictTogether } from './model.js';
+import type { BenchResults } from '../report/results.js';
+import { predictFleetFailover, predictOnOneMachine } from './model.js';
 import type { Fleet, RunCosts } from './model.js';
 
 const PROCESSES = ['temporal', 'worker', 'bridge', 'apiserver', 'etcd'] as const;
@@ -10,7 +10,7 @@ const PROCESSES = ['temporal', 'worker', 'bridge', 'apiserver', 'etcd'] as const
  *
  * @throws Error if the file has no `throughput` scenario with that shape
  */
-export function modelLines(results: Results, options: { shape: string; fleet: Fleet }): string[] {
+export function formatModelReport(results: BenchResults, options: { shape: string; fleet: Fleet }): string[] {
   const { shape, fleet } = options;
   const scenario = results.scenarios.find((one) => one.scenario === 'throughput');
   const known = (name: string): number | undefined =>
@@ -32,8 +32,8 @@ export function modelLines(results: Results, options: { shape: string; fleet: Fl
   const measured = figure(`${shape} all ended after`);
   const runs = Math.round((figure(`${shape} throughput`) * measured) / 60);
   const { cores } = results.machine;
-  const together = predictTogether(costs, { cores, runs });
-  const prediction = predict(costs, fleet);
+  const together = predictOnOneMachine(costs, { cores, runs });
+  const prediction = predictFleetFailover(costs, fleet);
   return [
     `a ${shape} run costs ${parts.reduce((sum, [, value]) => sum + value, 0).toFixed(3)} CPU seconds: ${parts.map(([name, value]) => `${name} ${value.toFixed(3)}`).join(', ')}`,
     `measured here: ${runs} runs at once in ${measured.toFixed(1)} s on ${cores} cores; the model predicts ${together.toFixed(1)} s (${(together / measured).toFixed(2)}x)`,

@@ -4,7 +4,7 @@ import { isTerminalItem } from '../../api/core/phase.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { callPath, delayQuery } from './peer.js';
-import type { Change, Peer, PlannedRun, RunPhase } from './peer.js';
+import type { PeerPatch, Peer, PlannedRun, RunPhase } from './peer.js';
 
 const WORKFLOW = { apiVersion: API_VERSION, kind: 'DRWorkflow' };
 const PLAN = { apiVersion: API_VERSION, kind: 'DRPlan' };
@@ -19,7 +19,7 @@ const workflowName = ({ shape, variant }: PlannedRun): string =>
  * Builds the workflow for a shape. It calls the recorder, and receives its run and stage as parameters. All defaults
  * are explicit, for controllers that run without a defaulting webhook.
  */
-export function workflowOf(run: PlannedRun): KubeObject {
+export function buildBenchWorkflow(run: PlannedRun): KubeObject {
   const { shape, namespace, url } = run;
   const parameter = (name: string) => ({ name, type: 'string', required: true });
   return {
@@ -45,7 +45,7 @@ export function workflowOf(run: PlannedRun): KubeObject {
   };
 }
 
-export function planOf(run: PlannedRun, more: Record<string, unknown> = {}): KubeObject {
+export function buildBenchPlan(run: PlannedRun, extraSpec: Record<string, unknown> = {}): KubeObject {
   const { shape, name, namespace } = run;
   const workflows = shape.workflows ?? 1;
   return {
@@ -66,23 +66,23 @@ export function planOf(run: PlannedRun, more: Record<string, unknown> = {}): Kub
           ],
         })),
       })),
-      ...more,
+      ...extraSpec,
     },
   };
 }
 
 /** Builds the execution that starts a run. */
-export const executionOf = (
+export const buildBenchExecution = (
   { name, plan = name, namespace }: PlannedRun,
-  more: Record<string, unknown> = {},
+  extraSpec: Record<string, unknown> = {},
 ): KubeObject => ({
   ...EXECUTION,
   metadata: { name, namespace },
-  spec: { planRef: plan, operationType: 'Execute', ...more },
+  spec: { planRef: plan, operationType: 'Execute', ...extraSpec },
 });
 
 /** Returns the phase of a run. Accepts both `Cancelled` and `Canceled`. */
-export function phaseOf(object: KubeObject): RunPhase {
+export function readRunPhase(object: KubeObject): RunPhase {
   switch ((object as unknown as DRPlanExecution).status?.phase) {
     case 'Succeeded':
       return 'succeeded';
@@ -97,7 +97,7 @@ export function phaseOf(object: KubeObject): RunPhase {
 }
 
 /** Counts the stages, workflows and actions that a finished execution does not show as finished. */
-export function openStepsOf(object: KubeObject): number | undefined {
+export function countOpenSteps(object: KubeObject): number | undefined {
   const stages = (object as unknown as DRPlanExecution).status?.stageStatuses;
   if (stages === undefined) return undefined;
   // The later generation of bcs-drplan-controller has a separate phase for canceled steps.
@@ -117,20 +117,20 @@ const isReady = (object: KubeObject): boolean =>
   (object as { status?: { phase?: string } }).status?.phase === 'Ready';
 
 /** Builds a cancel request that both generations understand. */
-export const cancelOf = (): Change => ({
+export const buildCancelPatch = (): PeerPatch => ({
   kind: 'merge',
   patch: { metadata: { annotations: { [ANNOTATIONS.cancel]: 'true' } } },
 });
 
 /** The adapter methods shared by all controllers of the DR kinds. */
-export const drKinds: Omit<Peer, 'name' | 'title' | 'missing' | 'plan'> = {
+export const drKindsPeer: Omit<Peer, 'name' | 'title' | 'missing' | 'plan'> = {
   runType: EXECUTION,
-  shared: (run) => [workflowOf(run)],
+  shared: (run) => [buildBenchWorkflow(run)],
   sharedAccepted: { type: WORKFLOW, isAccepted: isReady },
   accepted: { type: PLAN, isAccepted: isReady },
-  run: (run) => executionOf(run),
-  phase: phaseOf,
+  run: (run) => buildBenchExecution(run),
+  phase: readRunPhase,
   explain: (object) => (object as unknown as DRPlanExecution).status?.message ?? 'no status message',
-  openSteps: openStepsOf,
-  cancel: cancelOf,
+  openSteps: countOpenSteps,
+  cancel: buildCancelPatch,
 };

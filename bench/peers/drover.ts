@@ -1,13 +1,13 @@
 import { API_VERSION } from '../../api/core/group.js';
-import { drKinds, executionOf, planOf } from './dr-objects.js';
+import { drKindsPeer, buildBenchExecution, buildBenchPlan } from './dr-objects.js';
 import { hasKind } from './peer.js';
 import type { Peer } from './peer.js';
 
 /** The adapter for Drover. */
-export function drover(options: { serviceAccount?: string }): Peer {
+export function createDroverPeer(options: { serviceAccount?: string }): Peer {
   const { serviceAccount } = options;
   return {
-    ...drKinds,
+    ...drKindsPeer,
     name: 'drover',
     title: 'Drover',
     async missing(kube) {
@@ -15,7 +15,9 @@ export function drover(options: { serviceAccount?: string }): Peer {
         ? []
         : ['its CRDs are not installed: kubectl apply -f deploy/crds'];
     },
-    run: (run) => executionOf(run, run.plan === undefined ? {} : { rerun: 'Allowed' }),
-    plan: (run) => [planOf(run, serviceAccount === undefined ? {} : { serviceAccountName: serviceAccount })],
+    run: (run) => buildBenchExecution(run, run.plan === undefined ? {} : { rerun: 'Allowed' }),
+    plan: (run) => [
+      buildBenchPlan(run, serviceAccount === undefined ? {} : { serviceAccountName: serviceAccount }),
+    ],
   };
 }

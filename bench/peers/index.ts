@@ -1,6 +1,6 @@
-import { bcs } from './bcs.js';
-import { drover } from './drover.js';
-import { kubevela } from './kubevela.js';
+import { createBcsPeer } from './bcs.js';
+import { createDroverPeer } from './drover.js';
+import { createKubeVelaPeer } from './kubevela.js';
 import type { Peer } from './peer.js';
 
 /** Controllers that can be measured. */
@@ -17,13 +17,13 @@ export interface PeerOptions {
 }
 
 /** Creates the adapter for a controller. */
-export function peerOf(name: PeerName, options: PeerOptions): Peer {
+export function createPeer(name: PeerName, options: PeerOptions): Peer {
   switch (name) {
     case 'drover':
-      return drover(options);
+      return createDroverPeer(options);
     case 'bcs':
-      return bcs();
+      return createBcsPeer();
     case 'kubevela':
-      return kubevela(options);
+      return createKubeVelaPeer(options);
   }
 }

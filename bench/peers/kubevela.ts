@@ -26,7 +26,7 @@ const statusOf = (object: KubeObject): RunStatus => (object as { status?: RunSta
  *   after 3 s, so scenarios with longer calls need a copy with a longer timeout
  * @param options.stepNamespace the namespace of the step definitions. Defaults to `vela-system`
  */
-export function kubevela(options: { step?: string; stepNamespace?: string }): Peer {
+export function createKubeVelaPeer(options: { step?: string; stepNamespace?: string }): Peer {
   const type = options.step ?? 'request';
   const namespace = options.stepNamespace ?? 'vela-system';
   return {
@@ -50,7 +50,7 @@ export function kubevela(options: { step?: string; stepNamespace?: string }): Pe
     run: (run) => ({
       ...RUN,
       metadata: { name: run.name, namespace: run.namespace },
-      spec: { workflowSpec: { steps: stepsOf(run, type) } },
+      spec: { workflowSpec: { steps: buildSteps(run, type) } },
     }),
     phase: (object) => phaseOf(statusOf(object).status),
     explain: (object) => statusOf(object).message ?? `its status is ${statusOf(object).status ?? 'empty'}`,
@@ -63,7 +63,7 @@ export function kubevela(options: { step?: string; stepNamespace?: string }): Pe
     cancel: (object) => ({
       kind: 'merge',
       subresource: 'status',
-      patch: { status: terminated(statusOf(object)) },
+      patch: { status: withTerminateRequest(statusOf(object)) },
     }),
   };
 }
@@ -72,7 +72,7 @@ export function kubevela(options: { step?: string; stepNamespace?: string }): Pe
  * Returns the whole status with the terminate request set, as KubeVela's CLI sends it. A partial patch would lack
  * required fields, because the status is empty while a run is in its first step.
  */
-const terminated = (status: RunStatus): RunStatus => ({
+const withTerminateRequest = (status: RunStatus): RunStatus => ({
   finished: false,
   mode: {},
   status: '',
@@ -82,7 +82,7 @@ const terminated = (status: RunStatus): RunStatus => ({
 });
 
 /** @throws Error if the shape cannot be expressed as a WorkflowRun */
-function stepsOf({ shape, name, url }: PlannedRun, type: string): unknown[] {
+function buildSteps({ shape, name, url }: PlannedRun, type: string): unknown[] {
   if ((shape.workflows ?? 1) > 1)
     throw new Error('a WorkflowRun does not support several workflows in a stage');
   const call = (stage: number, action: number) => ({

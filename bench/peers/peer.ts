@@ -32,7 +32,7 @@ export interface PlannedRun {
 export type RunPhase = 'running' | 'succeeded' | 'failed' | 'cancelled';
 
 /** A patch to send to the API server. */
-export interface Change {
+export interface PeerPatch {
   patch: unknown;
   kind: PatchKind;
   subresource?: 'status';
@@ -70,7 +70,7 @@ export interface Peer {
   /** Counts the steps of a finished run that are not shown as finished. Undefined if the run shows no steps. */
   openSteps(object: KubeObject): number | undefined;
   /** Builds the patch that cancels a run. */
-  cancel(object: KubeObject): Change;
+  cancel(object: KubeObject): PeerPatch;
 }
 
 export const callPath = (

@@ -3,10 +3,10 @@ import { executionSpecSchema } from '../../api/plan/schema/execution.js';
 import { planSpecSchema } from '../../api/plan/schema/plan.js';
 import { workflowSpecSchema } from '../../api/plan/schema/workflow.js';
 import type { KubeObject } from '../../kube/object.js';
-import { bcs } from './bcs.js';
-import { drover } from './drover.js';
-import { PEERS, peerOf } from './index.js';
-import { kubevela } from './kubevela.js';
+import { createBcsPeer } from './bcs.js';
+import { createDroverPeer } from './drover.js';
+import { PEERS, createPeer } from './index.js';
+import { createKubeVelaPeer } from './kubevela.js';
 import { callPath, delayQuery } from './peer.js';
 import type { PlannedRun } from './peer.js';
 
@@ -24,7 +24,7 @@ describe('Drover and bcs-drplan-controller peers', () => {
   const run = planned({ stages: 3, actions: 3, delay: 1000 });
 
   it('build objects that the schemas accept', () => {
-    const peer = drover({ serviceAccount: 'runner' });
+    const peer = createDroverPeer({ serviceAccount: 'runner' });
     const [workflow] = peer.shared(run);
     const [plan] = peer.plan(run);
     expect(workflowSpecSchema.safeParse(specOf(workflow)).error).toBeUndefined();
@@ -34,7 +34,7 @@ describe('Drover and bcs-drplan-controller peers', () => {
   });
 
   it('make each stage depend on the previous one and pass the stage index to the workflow', () => {
-    const [plan] = bcs().plan(run);
+    const [plan] = createBcsPeer().plan(run);
     expect(specOf(plan)).toEqual({
       failurePolicy: 'Stop',
       globalParams: [{ name: 'run', value: 'run-7' }],
@@ -56,7 +56,7 @@ describe('Drover and bcs-drplan-controller peers', () => {
   });
 
   it('set the defaults that bcs-drplan-controller adds only in its webhook, and disable retries', () => {
-    const [workflow] = bcs().shared(run);
+    const [workflow] = createBcsPeer().shared(run);
     const { actions, failurePolicy } = specOf(workflow) as { actions: unknown[]; failurePolicy: string };
     expect(failurePolicy).toBe('FailFast');
     expect(actions).toHaveLength(3);
@@ -74,25 +74,25 @@ describe('Drover and bcs-drplan-controller peers', () => {
 
   it('use no Drover-only fields with bcs-drplan-controller', () => {
     const again = { ...run, name: 'run-7-r1', plan: 'run-7' };
-    expect(specOf(bcs().run(again))).toEqual({ planRef: 'run-7', operationType: 'Execute' });
-    expect(specOf(drover({}).run(again))).toEqual({
+    expect(specOf(createBcsPeer().run(again))).toEqual({ planRef: 'run-7', operationType: 'Execute' });
+    expect(specOf(createDroverPeer({}).run(again))).toEqual({
       planRef: 'run-7',
       operationType: 'Execute',
       rerun: 'Allowed',
     });
-    expect(specOf(bcs().plan(run)[0])).not.toHaveProperty('serviceAccountName');
+    expect(specOf(createBcsPeer().plan(run)[0])).not.toHaveProperty('serviceAccountName');
   });
 
   it('share a workflow only among runs of the same variant', () => {
     const name = (variant: number): string | undefined =>
-      drover({}).shared({ ...run, variant })[0]?.metadata.name;
+      createDroverPeer({}).shared({ ...run, variant })[0]?.metadata.name;
     expect(name(1)).not.toBe(name(2));
-    const [plan] = drover({}).plan({ ...run, variant: 2 });
+    const [plan] = createDroverPeer({}).plan({ ...run, variant: 2 });
     expect(JSON.stringify(plan)).toContain(`"name":"${name(2)}"`);
   });
 
   it('wait for the workflow before the plan, because bcs-drplan-controller validates a plan only once', () => {
-    const { sharedAccepted, accepted } = bcs();
+    const { sharedAccepted, accepted } = createBcsPeer();
     expect(sharedAccepted?.type.kind).toBe('DRWorkflow');
     expect(accepted?.type.kind).toBe('DRPlan');
     for (const acceptance of [sharedAccepted!, accepted!]) {
@@ -110,7 +110,7 @@ describe('Drover and bcs-drplan-controller peers', () => {
     ['Running', 'running'],
     [undefined, 'running'],
   ])('read phase %s as %s', (phase, expected) => {
-    expect(bcs().phase(withStatus({ phase }))).toBe(expected);
+    expect(createBcsPeer().phase(withStatus({ phase }))).toBe(expected);
   });
 
   it('count the steps that a finished execution still shows as running', () => {
@@ -125,12 +125,12 @@ describe('Drover and bcs-drplan-controller peers', () => {
         },
       ],
     };
-    expect(bcs().openSteps(withStatus(status))).toBe(2);
-    expect(bcs().openSteps(withStatus({}))).toBeUndefined();
+    expect(createBcsPeer().openSteps(withStatus(status))).toBe(2);
+    expect(createBcsPeer().openSteps(withStatus({}))).toBeUndefined();
   });
 
   it('cancel with the annotation', () => {
-    expect(drover({}).cancel(withStatus({}))).toEqual({
+    expect(createDroverPeer({}).cancel(withStatus({}))).toEqual({
       kind: 'merge',
       patch: { metadata: { annotations: { 'dr.bkbcs.tencent.com/cancel': 'true' } } },
     });
@@ -139,7 +139,7 @@ describe('Drover and bcs-drplan-controller peers', () => {
 
 describe('KubeVela', () => {
   it('has one step for one call', () => {
-    const run = kubevela({}).run(planned({ stages: 1, actions: 1 }));
+    const run = createKubeVelaPeer({}).run(planned({ stages: 1, actions: 1 }));
     expect(run).toMatchObject({ apiVersion: 'core.oam.dev/v1alpha1', kind: 'WorkflowRun' });
     expect(specOf(run)).toEqual({
       workflowSpec: {
@@ -155,7 +155,9 @@ describe('KubeVela', () => {
   });
 
   it('uses one step group per stage, and the selected step definition for calls', () => {
-    const run = kubevela({ step: 'request-long' }).run(planned({ stages: 2, actions: 2, delay: 10_000 }));
+    const run = createKubeVelaPeer({ step: 'request-long' }).run(
+      planned({ stages: 2, actions: 2, delay: 10_000 }),
+    );
     const { steps } = (specOf(run) as { workflowSpec: { steps: { type: string; subSteps: unknown[] }[] } })
       .workflowSpec;
     expect(steps.map(({ type }) => type)).toEqual(['step-group', 'step-group']);
@@ -167,7 +169,7 @@ describe('KubeVela', () => {
   });
 
   it('rejects several workflows in a stage', () => {
-    expect(() => kubevela({}).run(planned({ stages: 1, workflows: 2, actions: 1 }))).toThrow(
+    expect(() => createKubeVelaPeer({}).run(planned({ stages: 1, workflows: 2, actions: 1 }))).toThrow(
       /does not support several workflows/,
     );
   });
@@ -180,7 +182,7 @@ describe('KubeVela', () => {
     ['terminated', 'cancelled'],
     [undefined, 'running'],
   ])('reads status %s as %s', (status, expected) => {
-    expect(kubevela({}).phase(withStatus({ status }))).toBe(expected);
+    expect(createKubeVelaPeer({}).phase(withStatus({ status }))).toBe(expected);
   });
 
   it('counts steps and substeps that are still shown as running', () => {
@@ -188,12 +190,12 @@ describe('KubeVela', () => {
       { phase: 'succeeded', subSteps: [{ phase: 'succeeded' }] },
       { phase: 'running', subSteps: [{ phase: 'running' }, {}] },
     ];
-    expect(kubevela({}).openSteps(withStatus({ steps }))).toBe(3);
+    expect(createKubeVelaPeer({}).openSteps(withStatus({ steps }))).toBe(3);
   });
 
   it('cancels a run by patching its status', () => {
     const required = { finished: false, mode: {}, status: '' };
-    const patchOf = (status: unknown): unknown => kubevela({}).cancel(withStatus(status));
+    const patchOf = (status: unknown): unknown => createKubeVelaPeer({}).cancel(withStatus(status));
     expect(patchOf(undefined)).toEqual({
       kind: 'merge',
       subresource: 'status',
@@ -207,7 +209,7 @@ describe('KubeVela', () => {
 });
 
 it('finds every peer by name', () => {
-  for (const name of PEERS) expect(peerOf(name, {}).name).toBe(name);
+  for (const name of PEERS) expect(createPeer(name, {}).name).toBe(name);
 });
 
 it('formats delays and call paths as the recorder expects', () => {

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { createStyle } from '../../client/cli/core/render/style.js';
-import { TARGETS } from '../targets.js';
-import type { Target } from '../targets.js';
+import { BENCH_TARGETS } from '../targets.js';
+import type { BenchTarget } from '../targets.js';
 import { SCENARIOS } from '../scenarios/index.js';
-import { summarize } from './results.js';
-import type { Results, ScenarioResult } from './results.js';
-import { comparison, number, reportLines } from './text.js';
-import { judge } from './verdict.js';
+import { summarizeFigures } from './results.js';
+import type { BenchResults, ScenarioResult } from './results.js';
+import { formatComparison, formatFigureValue, formatBenchReport } from './text.js';
+import { evaluateTarget } from './verdict.js';
 
 const plain = createStyle({ color: false, unicode: false });
 const scenario = (name: string, figures: Record<string, number[]>, sizes = {}): ScenarioResult => ({
@@ -14,13 +14,13 @@ const scenario = (name: string, figures: Record<string, number[]>, sizes = {}): 
   sizes,
   repetitions: 1,
   figures: Object.entries(figures).flatMap(([figure, values]) =>
-    summarize(values.map((value) => [{ name: figure, value, unit: 'ms', better: 'lower' }])),
+    summarizeFigures(values.map((value) => [{ name: figure, value, unit: 'ms', better: 'lower' }])),
   ),
   notes: [],
   load: { before: 0, mean: 0, max: 0 },
   seconds: 1,
 });
-const results = (...scenarios: ScenarioResult[]): Results => ({
+const results = (...scenarios: ScenarioResult[]): BenchResults => ({
   format: 1,
   startedAt: '2026-01-01T00:00:00Z',
   peer: 'drover',
@@ -34,11 +34,11 @@ const results = (...scenarios: ScenarioResult[]): Results => ({
 
 describe('repetitions', () => {
   it('are summarized by their median', () => {
-    const [summary] = summarize([30, 10, 20].map((value) => [{ name: 'p50', value, unit: 'ms' }]));
+    const [summary] = summarizeFigures([30, 10, 20].map((value) => [{ name: 'p50', value, unit: 'ms' }]));
     expect(summary).toEqual({ name: 'p50', unit: 'ms', median: 20, min: 10, max: 30, values: [30, 10, 20] });
   });
   it('may lack a figure', () => {
-    const [, rare] = summarize([
+    const [, rare] = summarizeFigures([
       [{ name: 'a', value: 1, unit: '' }],
       [
         { name: 'a', value: 1, unit: '' },
@@ -50,7 +50,7 @@ describe('repetitions', () => {
 });
 
 describe('targets', () => {
-  const target: Target = {
+  const target: BenchTarget = {
     scenario: 'latency',
     figure: '1x1 p50',
     must: { atMost: 180 },
@@ -61,7 +61,7 @@ describe('targets', () => {
   const verdict = (value: number, more: { floor?: number; runs?: number } = {}) => {
     const own = scenario('latency', { '1x1 p50': [value] }, { runs: more.runs ?? 50 });
     const floor = more.floor === undefined ? [] : [scenario('floor', { '1x1 p50': [more.floor] })];
-    return judge([target], results(own, ...floor), own, { name: '1x1 p50', median: value });
+    return evaluateTarget([target], results(own, ...floor), own, { name: '1x1 p50', median: value });
   };
   it('are met or missed', () => {
     expect(verdict(180)).toEqual({ kind: 'met', text: '<= 180 (140) met' });
@@ -79,7 +79,7 @@ describe('targets', () => {
     });
   });
   it('invert the ratio to the floor when higher is better', () => {
-    const rate: Target = {
+    const rate: BenchTarget = {
       scenario: 'throughput',
       figure: '1x1 throughput',
       must: { atLeast: 450 },
@@ -87,10 +87,10 @@ describe('targets', () => {
     };
     const own = scenario('throughput', { '1x1 throughput': [400] });
     const all = results(own, scenario('floor', { '1x1 throughput': [440] }));
-    expect(judge([rate], all, own, { name: '1x1 throughput', median: 400 })?.kind).toBe('excused');
+    expect(evaluateTarget([rate], all, own, { name: '1x1 throughput', median: 400 })?.kind).toBe('excused');
   });
   it('refer only to existing scenarios and sizes', () => {
-    for (const { scenario: name, sizes = {} } of TARGETS) {
+    for (const { scenario: name, sizes = {} } of BENCH_TARGETS) {
       const known = SCENARIOS.find((item) => item.name === name);
       expect(Object.keys(known?.sizes ?? {}), name).toEqual(expect.arrayContaining(Object.keys(sizes)));
     }
@@ -101,16 +101,16 @@ describe('the report', () => {
   it('compares a figure with an earlier result', () => {
     const before = scenario('latency', { '1x1 p50': [200] });
     const of = (value: number) => scenario('latency', { '1x1 p50': [value] }).figures[0]!;
-    expect(comparison(of(100), before, plain)).toBe('0.50x');
-    expect(comparison(of(200), before, plain)).toBe('same');
-    expect(comparison(of(100), undefined, plain)).toBe('');
+    expect(formatComparison(of(100), before, plain)).toBe('0.50x');
+    expect(formatComparison(of(200), before, plain)).toBe('same');
+    expect(formatComparison(of(100), undefined, plain)).toBe('');
     const colored = createStyle({ color: true, unicode: false });
-    expect(comparison(of(100), before, colored)).toBe(colored.good('0.50x'));
-    expect(comparison(of(300), before, colored)).toBe(colored.bad('1.50x'));
-    expect(comparison(of(204), before, colored)).toBe(colored.dim('1.02x'));
+    expect(formatComparison(of(100), before, colored)).toBe(colored.good('0.50x'));
+    expect(formatComparison(of(300), before, colored)).toBe(colored.bad('1.50x'));
+    expect(formatComparison(of(204), before, colored)).toBe(colored.dim('1.02x'));
   });
   it('is plain text without a terminal, with the target in the last column', () => {
-    const lines = reportLines(results(scenario('latency', { '1x1 p50': [150] })), {
+    const lines = formatBenchReport(results(scenario('latency', { '1x1 p50': [150] })), {
       style: plain,
       all: false,
     });
@@ -119,7 +119,8 @@ describe('the report', () => {
   });
   it('starts with the measured controller, and includes its version unless it is Drover', () => {
     const measured = results(scenario('latency', { '1x1 p50': [150] }));
-    const first = (all: Results): string | undefined => reportLines(all, { style: plain, all: false })[0];
+    const first = (all: BenchResults): string | undefined =>
+      formatBenchReport(all, { style: plain, all: false })[0];
     expect(first(measured)).toBe('drover, ephemeral');
     const versions = { ...measured.versions, peer: 'v0.7.2' };
     expect(first({ ...measured, peer: 'kubevela', versions })).toBe('kubevela (v0.7.2), ephemeral');
@@ -132,6 +133,6 @@ describe('the report', () => {
     [0.0456, '0.046'],
     [Number.NaN, '-'],
   ])('formats %d as %s', (value, text) => {
-    expect(number(value)).toBe(text);
+    expect(formatFigureValue(value)).toBe(text);
   });
 });

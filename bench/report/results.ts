@@ -6,7 +6,7 @@ import type { Load, Machine, Versions } from '../lib/machine.js';
 import { median } from '../lib/statistics.js';
 
 /** A figure aggregated over all repetitions. */
-export interface Summary extends Omit<Figure, 'value'> {
+export interface FigureSummary extends Omit<Figure, 'value'> {
   median: number;
   min: number;
   max: number;
@@ -19,14 +19,14 @@ export interface ScenarioResult {
   scenario: string;
   sizes: Record<string, number>;
   repetitions: number;
-  figures: Summary[];
+  figures: FigureSummary[];
   notes: string[];
   load: Load;
   seconds: number;
 }
 
 /** A whole measurement: the content of the JSON file. */
-export interface Results {
+export interface BenchResults {
   format: 1;
   startedAt: string;
   /** The measured controller. */
@@ -43,7 +43,7 @@ export interface Results {
 }
 
 /** Aggregates the figures of several repetitions. A figure that some repetitions lack has fewer values. */
-export function summarize(repetitions: readonly (readonly Figure[])[]): Summary[] {
+export function summarizeFigures(repetitions: readonly (readonly Figure[])[]): FigureSummary[] {
   const byName = new Map<string, { figure: Figure; values: number[] }>();
   for (const figure of repetitions.flat()) {
     const known = byName.get(figure.name);
@@ -59,17 +59,17 @@ export function summarize(repetitions: readonly (readonly Figure[])[]): Summary[
   }));
 }
 
-export const writeResults = (path: string, results: Results): Promise<void> =>
+export const writeResults = (path: string, results: BenchResults): Promise<void> =>
   writeFile(path, `${JSON.stringify(results, undefined, 2)}\n`);
 
 /**
  * Reads a result file.
  * @throws Error that explains what is wrong with the file
  */
-export async function readResults(path: string): Promise<Results> {
-  let value: Results;
+export async function readResults(path: string): Promise<BenchResults> {
+  let value: BenchResults;
   try {
-    value = JSON.parse(await readFile(path, 'utf8')) as Results;
+    value = JSON.parse(await readFile(path, 'utf8')) as BenchResults;
   } catch (error) {
     throw new Error(`cannot read results from ${path}: ${errorMessage(error)}`, { cause: error });
   }

@@ -1,9 +1,9 @@
 import type { Style } from '../../client/cli/core/render/style.js';
-import { table } from '../../client/cli/core/render/table.js';
+import { renderTextTable } from '../../client/cli/core/render/table.js';
 import { ratio } from '../lib/statistics.js';
-import { TARGETS } from '../targets.js';
-import type { Results, ScenarioResult, Summary } from './results.js';
-import { judge } from './verdict.js';
+import { BENCH_TARGETS } from '../targets.js';
+import type { BenchResults, ScenarioResult, FigureSummary } from './results.js';
+import { evaluateTarget } from './verdict.js';
 
 /** A change below this is noise on a shared machine. */
 const NOISE = 0.05;
@@ -12,11 +12,11 @@ export interface ReportOptions {
   style: Style;
   /** Shows every figure, not only the main ones. */
   all: boolean;
-  earlier?: Results;
+  earlier?: BenchResults;
 }
 
 /** Formats the results as lines of text. */
-export function reportLines(results: Results, options: ReportOptions): string[] {
+export function formatBenchReport(results: BenchResults, options: ReportOptions): string[] {
   const { versions, machine } = results;
   const { bold, dim } = options.style;
   return [
@@ -39,20 +39,20 @@ export function reportLines(results: Results, options: ReportOptions): string[] 
   ];
 }
 
-function scenarioLines(results: Results, scenario: ScenarioResult, options: ReportOptions): string[] {
+function scenarioLines(results: BenchResults, scenario: ScenarioResult, options: ReportOptions): string[] {
   const { style, all, earlier } = options;
   const before = earlier?.scenarios.find((other) => other.scenario === scenario.scenario);
   const sizes = Object.entries(scenario.sizes).map(([name, value]) => `${name} ${value}`);
   const { load } = scenario;
   const shown = scenario.figures.filter(({ detail }) => all || detail !== true);
   const rows = shown.map((figure) => {
-    const verdict = judge(TARGETS, results, scenario, figure);
+    const verdict = evaluateTarget(BENCH_TARGETS, results, scenario, figure);
     const color = { met: style.good, missed: style.bad, excused: style.warn };
     return [
       figure.name,
-      `${number(figure.median)}${figure.unit === '' ? '' : ` ${figure.unit}`}`,
-      figure.values.length > 1 ? `${number(figure.min)} - ${number(figure.max)}` : '',
-      ...(earlier === undefined ? [] : [comparison(figure, before, style)]),
+      `${formatFigureValue(figure.median)}${figure.unit === '' ? '' : ` ${figure.unit}`}`,
+      figure.values.length > 1 ? `${formatFigureValue(figure.min)} - ${formatFigureValue(figure.max)}` : '',
+      ...(earlier === undefined ? [] : [formatComparison(figure, before, style)]),
       verdict === undefined ? '' : color[verdict.kind](verdict.text),
     ];
   });
@@ -67,7 +67,7 @@ function scenarioLines(results: Results, scenario: ScenarioResult, options: Repo
     `${style.bold(scenario.scenario)} ${style.dim(
       `(${[...sizes, `${scenario.repetitions}x`, `load ${load.before} before, ${load.mean} mean, ${load.max} max`].join(', ')})`,
     )}`,
-    ...table(header, rows).map((line) => `  ${line}`),
+    ...renderTextTable(header, rows).map((line) => `  ${line}`),
     ...scenario.notes.map((note) => style.warn(`  ! ${note}`)),
     ...(earlier !== undefined && before !== undefined && !sameSizes(before, scenario)
       ? [style.warn('  ! the earlier measurement used different sizes')]
@@ -79,19 +79,23 @@ const sameSizes = (one: ScenarioResult, other: ScenarioResult): boolean =>
   Object.keys({ ...one.sizes, ...other.sizes }).every((name) => one.sizes[name] === other.sizes[name]);
 
 /** Formats a figure relative to the earlier measurement, such as `0.82x`. */
-export function comparison(figure: Summary, before: ScenarioResult | undefined, style: Style): string {
+export function formatComparison(
+  figure: FigureSummary,
+  before: ScenarioResult | undefined,
+  style: Style,
+): string {
   const earlier = before?.figures.find(({ name }) => name === figure.name);
   if (earlier === undefined) return '';
   if (earlier.median === figure.median) return style.dim('same');
   const times = ratio(figure.median, earlier.median);
-  if (times === undefined) return `was ${number(earlier.median)}`;
+  if (times === undefined) return `was ${formatFigureValue(earlier.median)}`;
   const text = `${times.toFixed(2)}x`;
   if (figure.better === undefined || Math.abs(times - 1) < NOISE) return style.dim(text);
   return times < 1 === (figure.better === 'lower') ? style.good(text) : style.bad(text);
 }
 
 /** Formats a value with about three significant digits. */
-export function number(value: number): string {
+export function formatFigureValue(value: number): string {
   if (!Number.isFinite(value)) return '-';
   const size = Math.abs(value);
   if (size >= 100) return value.toFixed(0);

@@ -1,9 +1,9 @@
 import type { Scenario } from '../lib/bench.js';
-import { timesOf } from '../lib/figures.js';
-import { execute, latencies, prepareRuns, wallSeconds } from '../lib/load.js';
-import { measured } from '../lib/measure.js';
+import { latencyFigures } from '../lib/figures.js';
+import { executeRuns, latencies, prepareRuns, wallSeconds } from '../lib/load.js';
+import { measureCosts } from '../lib/measure.js';
 
-export const burst: Scenario = {
+export const burstScenario: Scenario = {
   name: 'burst',
   summary: '5,000 executions of 5,000 plans that share 500 workflows, created at once',
   sizes: {
@@ -20,12 +20,12 @@ export const burst: Scenario = {
       variants: Math.min(count, bench.size('workflows')),
     });
     let begun = 0;
-    const { value: ended, figures } = await measured(
+    const { value: ended, figures } = await measureCosts(
       bench,
       { prefix: '', runs: count, ownWrites: count, memory: true },
       () => {
         begun = performance.now();
-        return execute(bench, planned, {
+        return executeRuns(bench, planned, {
           parallel: 24,
           limitMs: 120_000 + count * 500,
           text: `draining ${count}`,
@@ -47,7 +47,7 @@ export const burst: Scenario = {
         better: 'lower',
       },
       { name: 'calls per run', value: calls.length / count, unit: 'calls', better: 'lower' },
-      ...timesOf('create to terminal', latencies(ended)),
+      ...latencyFigures('create to terminal', latencies(ended)),
       ...figures,
     ];
   },

@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Bench, Scenario } from '../lib/bench.js';
-import { timesOf } from '../lib/figures.js';
-import { createRun, prepareRuns, watchRuns, whenEnded, within } from '../lib/load.js';
-import { during } from '../lib/progress.js';
+import { latencyFigures } from '../lib/figures.js';
+import { createRun, prepareRuns, watchRuns, whenEnded, withBenchTimeout } from '../lib/load.js';
+import { withProgressStep } from '../lib/progress.js';
 import type { PlannedRun } from '../peers/peer.js';
 
 /** The delay between the arrival of the call and the cancel request. */
-const UNDER_WAY_MS = 1000;
+const CANCEL_AFTER_MS = 1000;
 
-export const cancel: Scenario = {
+export const cancelScenario: Scenario = {
   name: 'cancel',
   summary: 'a run is cancelled 1 s into a call that takes 10 s',
   sizes: {
@@ -23,9 +23,9 @@ export const cancel: Scenario = {
       count: bench.size('runs'),
     });
     const watch = await watchRuns(bench, planned[0]?.namespace ?? '');
-    const results: Cancelled[] = [];
+    const results: CancelResult[] = [];
     try {
-      await during(
+      await withProgressStep(
         bench.progress,
         'cancelling',
         async () => {
@@ -36,9 +36,9 @@ export const cancel: Scenario = {
     } finally {
       await watch.close();
     }
-    const count = (what: (result: Cancelled) => boolean): number => results.filter(what).length;
+    const count = (what: (result: CancelResult) => boolean): number => results.filter(what).length;
     return [
-      ...timesOf(
+      ...latencyFigures(
         'request to terminal phase',
         results.map(({ ms }) => ms),
       ),
@@ -64,7 +64,7 @@ export const cancel: Scenario = {
   },
 };
 
-interface Cancelled {
+interface CancelResult {
   ms: number;
   aborted: boolean;
   /** True if the run is canceled and none of its steps is shown as running. */
@@ -77,10 +77,10 @@ async function cancelOne(
   watch: Awaited<ReturnType<typeof watchRuns>>,
   run: PlannedRun,
   delay: number,
-): Promise<Cancelled> {
+): Promise<CancelResult> {
   const { peer, recorder, system } = bench;
   const path = `/${run.name}/`;
-  const came = new Promise<void>((resolve) => {
+  const callArrived = new Promise<void>((resolve) => {
     const stop = recorder.onCall((call) => {
       if (!call.path.startsWith(path)) return;
       stop();
@@ -90,9 +90,9 @@ async function cancelOne(
   const ended = whenEnded(bench, watch, run);
   ended.catch(() => undefined);
   await createRun(bench, run);
-  await within(60_000, () => `no call from ${run.name} arrived`, came);
-  await sleep(UNDER_WAY_MS);
-  const asked = performance.now();
+  await withBenchTimeout(60_000, () => `no call from ${run.name} arrived`, callArrived);
+  await sleep(CANCEL_AFTER_MS);
+  const requestedAt = performance.now();
   const object = watch.objects.get(run.name)?.object;
   if (object === undefined) throw new Error(`${run.name} was never seen by the watch`);
   const { patch, kind, subresource } = peer.cancel(object);
@@ -100,12 +100,12 @@ async function cancelOne(
     kind,
     ...(subresource !== undefined && { subresource }),
   });
-  const seen = await within(60_000 + 3 * delay, () => `${run.name} did not finish`, ended);
+  const seen = await withBenchTimeout(60_000 + 3 * delay, () => `${run.name} did not finish`, ended);
   // The caller's connection is closed a moment before or after the status is written.
   await sleep(200);
   const calls = recorder.under(path);
   return {
-    ms: seen.at - asked,
+    ms: seen.at - requestedAt,
     aborted: calls.length > 0 && calls.every(({ abortedAt }) => abortedAt !== undefined),
     right: peer.phase(seen.object) === 'cancelled' && (peer.openSteps(seen.object) ?? 0) === 0,
     calls: calls.length,

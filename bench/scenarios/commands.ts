@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { packageRoot } from '../../runtime/package-root.js';
 import type { Scenario } from '../lib/bench.js';
-import { installCommands, timeInTurn } from '../lib/command.js';
-import { execute, expectSuccess, prepareRuns } from '../lib/load.js';
-import { during } from '../lib/progress.js';
+import { installCommands, timeCommandsInterleaved } from '../lib/command.js';
+import { executeRuns, expectSuccess, prepareRuns } from '../lib/load.js';
+import { withProgressStep } from '../lib/progress.js';
 
-export const commands: Scenario = {
+export const commandsScenario: Scenario = {
   name: 'commands',
   summary: 'the duration of CLI commands, run one at a time',
   sizes: {
@@ -19,12 +19,12 @@ export const commands: Scenario = {
     });
     expectSuccess(
       bench,
-      await execute(bench, planned, { parallel: 4, limitMs: 300_000, text: 'creating executions' }),
+      await executeRuns(bench, planned, { parallel: 4, limitMs: 300_000, text: 'creating executions' }),
     );
     const [first] = planned;
     if (first === undefined) throw new Error('at least one execution is required');
     const cluster = ['--kubeconfig', bench.system.kubeconfig, '-n', first.namespace];
-    const shown: Record<string, readonly string[]> = {
+    const commandArgs: Record<string, readonly string[]> = {
       help: ['--help'],
       get: [...cluster, 'get'],
       'get as YAML': [...cluster, 'get', '-o', 'yaml'],
@@ -33,8 +33,8 @@ export const commands: Scenario = {
     };
     const installed = await installCommands();
     try {
-      return await during(bench.progress, 'running commands', () =>
-        timeInTurn((args) => installed.run(args), shown, bench.size('times')),
+      return await withProgressStep(bench.progress, 'running commands', () =>
+        timeCommandsInterleaved((args) => installed.run(args), commandArgs, bench.size('times')),
       );
     } finally {
       await installed.close();

@@ -1,10 +1,10 @@
 import type { Scenario } from '../lib/bench.js';
-import { execute, expectSuccess, prepareRuns, wallSeconds } from '../lib/load.js';
+import { executeRuns, expectSuccess, prepareRuns, wallSeconds } from '../lib/load.js';
 
 /** The number of unmeasured runs that warm up caches and compilers. */
 const WARM_UP = 5;
 
-export const concurrency: Scenario = {
+export const concurrencyScenario: Scenario = {
   name: 'concurrency',
   summary: '20 concurrent runs, each with one call that takes 2 s',
   sizes: {
@@ -17,11 +17,14 @@ export const concurrency: Scenario = {
     const count = bench.size('runs');
     const shape = { stages: 1, actions: 1 };
     const first = await prepareRuns(bench, { shape, count: WARM_UP, prefix: 'first' });
-    expectSuccess(bench, await execute(bench, first, { parallel: 1, limitMs: 120_000, text: 'warming up' }));
+    expectSuccess(
+      bench,
+      await executeRuns(bench, first, { parallel: 1, limitMs: 120_000, text: 'warming up' }),
+    );
     const planned = await prepareRuns(bench, { shape: { ...shape, delay }, count });
     bench.recorder.clear();
     const begun = performance.now();
-    const ended = await execute(bench, planned, {
+    const ended = await executeRuns(bench, planned, {
       parallel: 24,
       limitMs: 120_000 + count * (delay + 1000),
       text: `${count} at once`,

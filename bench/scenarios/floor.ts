@@ -9,11 +9,11 @@ import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker';
 import { FLOOR } from '../floor/contract.js';
 import type { FloorInput } from '../floor/contract.js';
 import type { Bench, Scenario } from '../lib/bench.js';
-import { timesOf } from '../lib/figures.js';
+import { latencyFigures } from '../lib/figures.js';
 import type { Figure } from '../lib/figures.js';
-import { forAll, within } from '../lib/load.js';
-import { during } from '../lib/progress.js';
-import { usageOf } from '../lib/processes.js';
+import { forEachConcurrently, withBenchTimeout } from '../lib/load.js';
+import { withProgressStep } from '../lib/progress.js';
+import { readProcessUsage } from '../lib/processes.js';
 
 const SHAPES = [
   { name: '1x1', stages: 1, actions: 1, share: 1 },
@@ -24,7 +24,7 @@ const ENGINE: ReadonlySet<string> = new Set(['temporal', 'postgres']);
 const WARM_UP = 5;
 const READY_MS = 120_000;
 
-export const floor: Scenario = {
+export const floorScenario: Scenario = {
   name: 'floor',
   summary: 'empty runs: the same workflows and activities in Temporal, no work and no Kubernetes',
   sizes: {
@@ -69,7 +69,7 @@ async function startWorkers(bench: Bench): Promise<Workers> {
     await rm(folder, { recursive: true, force: true });
   };
   try {
-    await during(bench.progress, 'starting workers for empty runs', async () => {
+    await withProgressStep(bench.progress, 'starting workers for empty runs', async () => {
       const { code } = await bundleWorkflowCode({
         workflowsPath: fileURLToPath(new URL('../floor/workflows.js', import.meta.url)),
         logger: new DefaultLogger('ERROR'),
@@ -85,7 +85,7 @@ async function startWorkers(bench: Bench): Promise<Workers> {
           throw new Error(`the worker for empty runs exited with ${String(code)}`);
         });
         ended.catch(() => undefined);
-        await within(
+        await withBenchTimeout(
           READY_MS,
           () => 'the worker for empty runs did not become ready',
           Promise.race([once(child, 'message'), ended]),
@@ -110,14 +110,18 @@ async function measureShape(
   const { name } = shape;
   const many = Math.max(3, Math.round(bench.size('runs') * shape.share));
   const few = Math.max(3, Math.round(many / 6));
-  await startEmpty(bench, shape, { count: WARM_UP, parallel: 1, text: `${name}, warming up` });
-  const single = await startEmpty(bench, shape, { count: few, parallel: 1, text: `${name}, one at a time` });
+  await executeEmptyRuns(bench, shape, { count: WARM_UP, parallel: 1, text: `${name}, warming up` });
+  const single = await executeEmptyRuns(bench, shape, {
+    count: few,
+    parallel: 1,
+    text: `${name}, one at a time`,
+  });
   const engine = Object.entries(await bench.system.pids()).filter(([name]) => ENGINE.has(name));
   const pids = { ...workers.pids, ...Object.fromEntries(engine) };
   const before = await cpuOf(pids);
   const own = process.cpuUsage();
   const begun = performance.now();
-  await startEmpty(bench, shape, { count: many, parallel: many, text: `${name}, ${many} at once` });
+  await executeEmptyRuns(bench, shape, { count: many, parallel: many, text: `${name}, ${many} at once` });
   const seconds = (performance.now() - begun) / 1000;
   const used = process.cpuUsage(own);
   const after = await cpuOf(pids);
@@ -128,7 +132,7 @@ async function measureShape(
     (after[process] ?? 0) - (before[process] ?? 0) + (process === 'bridge' ? client : 0),
   ]);
   return [
-    ...timesOf(name, single),
+    ...latencyFigures(name, single),
     { name: `${name} throughput`, value: (many / seconds) * 60, unit: 'runs/min', better: 'higher' },
     ...(cpu.length === 0
       ? []
@@ -153,7 +157,7 @@ async function measureShape(
 async function measureWaiting(bench: Bench): Promise<Figure> {
   const count = bench.size('waiting');
   const begun = performance.now();
-  await startEmpty(
+  await executeEmptyRuns(
     bench,
     { stages: 1, actions: 1, waitMs: bench.size('wait-ms') },
     { count, parallel: count, text: `${count} concurrent waiting runs` },
@@ -168,13 +172,15 @@ async function measureWaiting(bench: Bench): Promise<Figure> {
 
 async function cpuOf(pids: Record<string, number>): Promise<Record<string, number>> {
   const read = await Promise.all(
-    Object.entries(pids).map(async ([name, pid]) => [name, (await usageOf(pid))?.cpuSeconds] as const),
+    Object.entries(pids).map(
+      async ([name, pid]) => [name, (await readProcessUsage(pid))?.cpuSeconds] as const,
+    ),
   );
   return Object.fromEntries(read.filter((entry): entry is [string, number] => entry[1] !== undefined));
 }
 
 /** Executes empty runs and returns the milliseconds from each start to its result. */
-async function startEmpty(
+async function executeEmptyRuns(
   bench: Bench,
   { stages, actions, waitMs = 0 }: Omit<FloorInput, 'waitMs'> & { waitMs?: number },
   options: { count: number; parallel: number; text: string },
@@ -184,14 +190,14 @@ async function startEmpty(
   const times: number[] = [];
   const stamp = `floor-${Date.now()}`;
   const input: FloorInput = { stages, actions, waitMs };
-  await during(
+  await withProgressStep(
     bench.progress,
     options.text,
     () =>
-      within(
+      withBenchTimeout(
         120_000 + options.count * 5000,
         () => `only ${times.length} of ${options.count} empty runs finished`,
-        forAll(
+        forEachConcurrently(
           Array.from({ length: options.count }, (_, index) => index),
           async (index) => {
             const begun = performance.now();

@@ -9,20 +9,20 @@ import type { LocalOperator } from '../../local/options.js';
 import type { ProcessName } from '../../local/state.js';
 import { OBCluster, OBParameter } from '../../components/task-flow/oceanbase/kinds/cluster.js';
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
-import { createCluster, inject, topologyOf } from '../../scripts/task-flow/oceanbase.js';
-import { Space } from '../../scripts/task-flow/space.js';
-import { cacheOperator, openStand } from '../../scripts/task-flow/stand.js';
-import type { Stand } from '../../scripts/task-flow/stand.js';
+import { createCluster, injectDatabaseFault, topologyOf } from '../../scripts/task-flow/oceanbase.js';
+import { OperatorTestNamespace } from '../../scripts/task-flow/space.js';
+import { cacheOperator, startOperatorTestEnvironment } from '../../scripts/task-flow/stand.js';
+import type { OperatorTestEnvironment } from '../../scripts/task-flow/stand.js';
 import type { Bench, Scenario } from '../lib/bench.js';
 import type { Figure, Unit } from '../lib/figures.js';
-import { usageOf } from '../lib/processes.js';
-import { during } from '../lib/progress.js';
+import { readProcessUsage } from '../lib/processes.js';
+import { withProgressStep } from '../lib/progress.js';
 import { median, sum } from '../lib/statistics.js';
 import { connectTemporal } from '../lib/system.js';
 
 const SETTLE_MS = 5000;
 
-export const flow: Scenario = {
+export const flowScenario: Scenario = {
   name: 'flow',
   summary: 'task-flow operators, on their own control plane and Temporal',
   sizes: {
@@ -32,17 +32,17 @@ export const flow: Scenario = {
   async run(bench) {
     const local = await oceanbaseOperator();
     return [
-      ...(await during(bench.progress, 'bootstrapping OceanBase', () =>
-        onStand(oceanbase, local, measureOceanBase),
+      ...(await withProgressStep(bench.progress, 'bootstrapping OceanBase', () =>
+        withTestEnvironment(oceanbase, local, measureOceanBase),
       )),
-      ...(await during(bench.progress, 'creating caches', () =>
-        onStand(cache, cacheOperator(), (space) => measureCaches(space, bench)),
+      ...(await withProgressStep(bench.progress, 'creating caches', () =>
+        withTestEnvironment(cache, cacheOperator(), (space) => measureCaches(space, bench)),
       )),
     ];
   },
 };
 
-export const flowHour: Scenario = {
+export const flowHourScenario: Scenario = {
   name: 'flow-hour',
   summary: "an hour of flows on a few objects: the length of histories, and the worker's memory",
   sizes: {
@@ -51,37 +51,37 @@ export const flowHour: Scenario = {
   },
   once: true,
   run: (bench) =>
-    during(bench.progress, 'growing and shrinking', () =>
-      onStand(cache, cacheOperator(), (space) => measureHour(space, bench)),
+    withProgressStep(bench.progress, 'growing and shrinking', () =>
+      withTestEnvironment(cache, cacheOperator(), (space) => measureHour(space, bench)),
     ),
 };
 
 const figure = (name: string, value: number, unit: Unit): Figure => ({ name, value, unit, better: 'lower' });
 
-async function onStand(
+async function withTestEnvironment(
   operator: Operator,
   local: LocalOperator,
-  measure: (space: Space) => Promise<Figure[]>,
+  measure: (space: OperatorTestNamespace) => Promise<Figure[]>,
 ): Promise<Figure[]> {
   const dataDir = await mkdtemp(join(tmpdir(), 'drover-bench-flow-'));
-  const stand = await openStand(operator, { dataDir, operator: local });
+  const environment = await startOperatorTestEnvironment(operator, { dataDir, operator: local });
   try {
-    return await measure(await Space.open(stand));
+    return await measure(await OperatorTestNamespace.open(environment));
   } finally {
-    await stand.close();
+    await environment.close();
     await rm(dataDir, { recursive: true, force: true });
   }
 }
 
 /** Measures the wall-clock seconds of `work`, and the CPU seconds of the operator and of Temporal. */
 async function costOf(
-  stand: Stand,
+  environment: OperatorTestEnvironment,
   work: () => Promise<unknown>,
 ): Promise<{ wall: number; operator: number; temporal: number }> {
   const cpu = async (...names: ProcessName[]): Promise<number> =>
     sum(
       await Promise.all(
-        names.map(async (name) => (await usageOf(await stand.pidOf(name)))?.cpuSeconds ?? NaN),
+        names.map(async (name) => (await readProcessUsage(await environment.pidOf(name)))?.cpuSeconds ?? NaN),
       ),
     );
   const read = async () => ({
@@ -99,18 +99,18 @@ async function costOf(
   };
 }
 
-async function measureOceanBase(space: Space): Promise<Figure[]> {
-  const { stand } = space;
-  const checks = await costOf(stand, async () => {
+async function measureOceanBase(space: OperatorTestNamespace): Promise<Figure[]> {
+  const { environment } = space;
+  const checks = await costOf(environment, async () => {
     await createCluster(space, 'db', { replicas: [1, 1, 1] });
     await space.until(OBCluster, 'db', ({ status }) => (status?.operationContext?.idx ?? 0) > 2);
   });
-  const rest = await costOf(stand, () => space.ready(OBCluster, 'db'));
+  const rest = await costOf(environment, () => space.ready(OBCluster, 'db'));
   for (const { metadata } of await space.list(OBParameter)) await space.ready(OBParameter, metadata.name);
-  const asked = Date.now();
+  const requestedAt = Date.now();
   await space.patch(OBCluster, 'db', { spec: { parameters: [{ name: 'datafile_next', value: '7G' }] } });
   await space.until(OBParameter, 'db-1-datafile-next', ({ spec }) => spec.parameter.value === '7G');
-  const firstTask = Date.now() - asked;
+  const firstTask = Date.now() - requestedAt;
   await space.ready(OBParameter, 'db-1-datafile-next');
   return [
     figure('bootstrap of 3 zones', checks.wall + rest.wall, 's'),
@@ -118,47 +118,47 @@ async function measureOceanBase(space: Space): Promise<Figure[]> {
     figure('bootstrap, operator', checks.operator + rest.operator, 'CPU s'),
     figure('bootstrap, Temporal', checks.temporal + rest.temporal, 'CPU s'),
     figure('wake to the first effect', firstTask, 'ms'),
-    figure('change of a parameter', Date.now() - asked, 'ms'),
+    figure('change of a parameter', Date.now() - requestedAt, 'ms'),
     figure('a bootstrap beside a database that hangs', await slowdownByDeadPeer(space), 'times'),
   ];
 }
 
-async function slowdownByDeadPeer(space: Space): Promise<number> {
+async function slowdownByDeadPeer(space: OperatorTestNamespace): Promise<number> {
   const bootstrap = (name: string) =>
-    costOf(space.stand, async () => {
+    costOf(space.environment, async () => {
       await createCluster(space, name);
       await space.ready(OBCluster, name);
       for (const { metadata, spec } of await space.list(OBParameter))
         if (spec.clusterName === name) await space.ready(OBParameter, metadata.name);
     });
   const alone = await bootstrap('alone');
-  const hang = await inject(space, { mode: 'hold-before', cluster: 'db' });
+  const hang = await injectDatabaseFault(space, { mode: 'hold-before', cluster: 'db' });
   await space.patch(OBCluster, 'db', { spec: { topology: topologyOf(2, 2, 2) } });
   await hang.hit();
   return (await bootstrap('beside')).wall / alone.wall;
 }
 
-async function measureCaches(space: Space, bench: Bench): Promise<Figure[]> {
-  const { stand } = space;
+async function measureCaches(space: OperatorTestNamespace, bench: Bench): Promise<Figure[]> {
+  const { environment } = space;
   const names = Array.from({ length: bench.size('caches') }, (_, index) => `c${index}`);
   let writes = 0;
-  stand.caches.get(Cache.kind)?.onChange((change) => {
+  environment.caches.get(Cache.kind)?.onChange((change) => {
     if (
       change.kind === 'set' &&
       JSON.stringify(change.previous?.status) !== JSON.stringify(change.object.status)
     )
       writes += 1;
   });
-  const created = await costOf(stand, async () => {
+  const created = await costOf(environment, async () => {
     for (const name of names) await space.create(Cache, name, { spec: { replicas: 3, image: 'cache' } });
     for (const name of names) await space.ready(Cache, name);
   });
   await sleep(SETTLE_MS);
-  const events = sum(await historyLengths(stand));
-  const idle = await costOf(stand, () => sleep(bench.size('seconds') * 1000));
+  const events = sum(await historyLengths(environment));
+  const idle = await costOf(environment, () => sleep(bench.size('seconds') * 1000));
   const written = writes;
-  await stand.kill('operatorBridge', 'operatorWorker');
-  await stand.revive();
+  await environment.kill('operatorBridge', 'operatorWorker');
+  await environment.restartDead();
   await sleep(SETTLE_MS);
   return [
     figure('all caches running', created.wall, 's'),
@@ -167,12 +167,12 @@ async function measureCaches(space: Space, bench: Bench): Promise<Figure[]> {
     figure('a cache, status writes', written / names.length, 'requests'),
     figure('at rest, operator', (100 * idle.operator) / idle.wall, 'CPU %'),
     figure('a restart, status writes', writes - written, 'requests'),
-    figure('rest and restart, new events', sum(await historyLengths(stand)) - events, 'events'),
+    figure('rest and restart, new events', sum(await historyLengths(environment)) - events, 'events'),
   ];
 }
 
 /** Returns the event count of every workflow run in Temporal. */
-async function historyLengths({ endpoints }: Stand): Promise<number[]> {
+async function historyLengths({ endpoints }: OperatorTestEnvironment): Promise<number[]> {
   const { client } = await connectTemporal(endpoints);
   const lengths: number[] = [];
   for await (const { workflowId, runId } of client.workflow.list())
@@ -181,7 +181,7 @@ async function historyLengths({ endpoints }: Stand): Promise<number[]> {
   return lengths;
 }
 
-async function measureHour(space: Space, bench: Bench): Promise<Figure[]> {
+async function measureHour(space: OperatorTestNamespace, bench: Bench): Promise<Figure[]> {
   const names = ['a', 'b', 'c', 'd', 'e'];
   for (const name of names) await space.create(Cache, name, { spec: { replicas: 1, image: 'cache' } });
   const [flows, began] = [bench.size('flows'), Date.now()];
@@ -191,11 +191,11 @@ async function measureHour(space: Space, bench: Bench): Promise<Figure[]> {
     const name = names[index % names.length] ?? '';
     const { spec } = await space.ready(Cache, name);
     await space.patch(Cache, name, { spec: { replicas: spec.replicas === 1 ? 2 : 1 } });
-    memory.push((await usageOf(await space.stand.pidOf('operatorWorker')))?.rssMiB ?? NaN);
+    memory.push((await readProcessUsage(await space.environment.pidOf('operatorWorker')))?.rssMiB ?? NaN);
   }
   const quarter = (n: number): number => median(memory.slice((flows * (n - 1)) / 4, (flows * n) / 4));
   return [
-    figure('longest history', Math.max(...(await historyLengths(space.stand))), 'events'),
+    figure('longest history', Math.max(...(await historyLengths(space.environment))), 'events'),
     ...[1, 2, 3, 4].map((n) => figure(`worker, quarter ${n}`, quarter(n), 'MiB')),
     figure('worker, last quarter to second', quarter(4) / quarter(2), 'times'),
   ];

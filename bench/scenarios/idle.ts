@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Scenario } from '../lib/bench.js';
-import { execute, expectSuccess, prepareRuns } from '../lib/load.js';
-import { measured } from '../lib/measure.js';
-import { during } from '../lib/progress.js';
+import { executeRuns, expectSuccess, prepareRuns } from '../lib/load.js';
+import { measureCosts } from '../lib/measure.js';
+import { withProgressStep } from '../lib/progress.js';
 
 /** Time for deferred work to finish after the last run. */
 const CALM_MS = 15_000;
 
-export const idle: Scenario = {
+export const idleScenario: Scenario = {
   name: 'idle',
   summary: 'idle cost with 5,000 finished executions retained',
   sizes: {
@@ -26,15 +26,15 @@ export const idle: Scenario = {
     });
     expectSuccess(
       bench,
-      await execute(bench, planned, {
+      await executeRuns(bench, planned, {
         parallel: 24,
         limitMs: 120_000 + count * 1000,
         text: `running ${count} executions first`,
       }),
     );
-    const { figures } = await during(bench.progress, 'measuring while idle', async () => {
+    const { figures } = await withProgressStep(bench.progress, 'measuring while idle', async () => {
       await sleep(CALM_MS);
-      return measured(
+      return measureCosts(
         bench,
         { prefix: 'at rest,', runs: seconds / 60, per: 'a minute', ownWrites: 0, memory: true },
         () => sleep(seconds * 1000),

@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { packageRoot } from '../../runtime/package-root.js';
 import type { Scenario } from '../lib/bench.js';
-import { runNode, timeInTurn } from '../lib/command.js';
-import { during } from '../lib/progress.js';
+import { runNode, timeCommandsInterleaved } from '../lib/command.js';
+import { withProgressStep } from '../lib/progress.js';
 import { sum } from '../lib/statistics.js';
 
 /** The components that run as containers. The `terraform` scenario measures the runner. */
 const PROGRAMS = ['crd-bridge', 'worker', 'drover-server', 'hub-agent', 'gateway'];
 
-export const image: Scenario = {
+export const imageScenario: Scenario = {
   name: 'image',
   summary: 'the size of the image without Node.js, and how long each component takes to load from it',
   sizes: { times: { value: 5, meaning: 'times that each component is started' } },
@@ -20,11 +20,11 @@ export const image: Scenario = {
     try {
       const app = join(folder, 'app');
       const arch = process.arch === 'arm64' ? 'arm64' : 'amd64';
-      await during(bench.progress, 'laying out the image', () =>
+      await withProgressStep(bench.progress, 'laying out the image', () =>
         runNode(packageRoot(), ['dist/scripts/layout.js', '--arch', arch, '--to', app]),
       );
-      const starts = await during(bench.progress, 'starting components', () =>
-        timeInTurn(
+      const starts = await withProgressStep(bench.progress, 'starting components', () =>
+        timeCommandsInterleaved(
           (args) => runNode(app, args),
           Object.fromEntries(PROGRAMS.map((name) => [name, [`dist/programs/${name}.js`, '--help']])),
           bench.size('times'),

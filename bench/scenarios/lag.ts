@@ -2,12 +2,12 @@ import { isTerminalItem } from '../../api/core/phase.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { Scenario } from '../lib/bench.js';
-import { timesOf } from '../lib/figures.js';
-import { execute, expectSuccess, prepareRuns, watchRuns } from '../lib/load.js';
-import { measured } from '../lib/measure.js';
+import { latencyFigures } from '../lib/figures.js';
+import { executeRuns, expectSuccess, prepareRuns, watchRuns } from '../lib/load.js';
+import { measureCosts } from '../lib/measure.js';
 import { callPath } from '../peers/peer.js';
 
-export const lag: Scenario = {
+export const lagScenario: Scenario = {
   name: 'lag',
   summary: "the delay from an action's response until status shows it finished, with 50 live runs",
   sizes: {
@@ -30,11 +30,11 @@ export const lag: Scenario = {
       for (const path of endedPaths(object)) if (!visible.has(path)) visible.set(path, at);
     });
     try {
-      const { value: ended, figures } = await measured(
+      const { value: ended, figures } = await measureCosts(
         bench,
         { prefix: '', runs: count, ownWrites: count },
         () =>
-          execute(bench, planned, {
+          executeRuns(bench, planned, {
             parallel: 24,
             limitMs: 180_000 + actions * delay * 4,
             text: `${count} live runs`,
@@ -46,7 +46,7 @@ export const lag: Scenario = {
         return answeredAt === undefined || seen === undefined ? [] : [Math.max(0, seen - answeredAt)];
       });
       return [
-        ...timesOf('answered to visible', lags),
+        ...latencyFigures('answered to visible', lags),
         { name: 'actions never seen', value: count * actions - visible.size, unit: 'calls', better: 'lower' },
         ...figures,
       ];

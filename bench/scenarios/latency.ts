@@ -1,5 +1,5 @@
 import type { Scenario } from '../lib/bench.js';
-import { timesOf } from '../lib/figures.js';
+import { latencyFigures } from '../lib/figures.js';
 import type { Figure } from '../lib/figures.js';
 import { latencies } from '../lib/load.js';
 import { measureRuns } from '../lib/measure-runs.js';
@@ -12,7 +12,7 @@ const SHAPES = [
 /** The number of unmeasured runs that warm up caches and compilers. */
 const WARM_UP = 3;
 
-export const latency: Scenario = {
+export const latencyScenario: Scenario = {
   name: 'latency',
   summary: 'one run at a time: 1x1, 3x3 and 10x10 (stages x actions)',
   sizes: { runs: { value: 50, meaning: '1x1 runs; 40% as many 3x3 and 20% as many 10x10' } },
@@ -30,7 +30,7 @@ export const latency: Scenario = {
         limitMs: 60_000 + count * 30_000,
         text: `${shape.name}, one at a time`,
       });
-      figures.push(...timesOf(shape.name, latencies(ended)), ...costs);
+      figures.push(...latencyFigures(shape.name, latencies(ended)), ...costs);
     }
     return figures;
   },

@@ -4,7 +4,7 @@ import { BODY_BYTES } from '../lib/measure.js';
 import { measureRuns, statusKiB } from '../lib/measure-runs.js';
 import { median, sum } from '../lib/statistics.js';
 
-export const long: Scenario = {
+export const longScenario: Scenario = {
   name: 'long',
   summary: '2,000 actions in 200 stages, one after another',
   sizes: {

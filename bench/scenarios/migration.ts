@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { GLOBAL_HUB_NAMESPACE, MIGRATION, MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
-import { conditionOf } from '../../api/migration/run-record.js';
+import { findMigrationCondition } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
-import { isEndPhase } from '../../api/migration/stages.js';
+import { isMigrationEndPhase } from '../../api/migration/stages.js';
 import type { Bench, Scenario } from '../lib/bench.js';
 import type { Figure, Unit } from '../lib/figures.js';
 import { withHubs, type BenchHubs } from '../lib/hubs.js';
@@ -14,9 +14,14 @@ const THREE_HUBS = [...TWO_HUBS, 'hub-c'];
 const ROUNDS = 3;
 const IDLE_MS = 20_000;
 
-const lower = (name: string, value: number, unit: Unit): Figure => ({ name, value, unit, better: 'lower' });
+const lowerIsBetter = (name: string, value: number, unit: Unit): Figure => ({
+  name,
+  value,
+  unit,
+  better: 'lower',
+});
 
-export const migration: Scenario = {
+export const migrationScenario: Scenario = {
   name: 'migration',
   summary: 'migrations between two hubs, with klusterlets that reconnect immediately',
   sizes: {
@@ -29,8 +34,8 @@ export const migration: Scenario = {
     withHubs({ names: TWO_HUBS }, {}, async (hubs) => {
       const singles: number[] = [];
       for (let index = 0; index < bench.size('singles'); index += 1)
-        singles.push((await (await prepare(hubs, { name: `one${index}`, count: 1 }))()).seconds);
-      const figures = [lower('1 p50', median(singles), 's')];
+        singles.push((await (await prepareMigration(hubs, { name: `one${index}`, count: 1 }))()).seconds);
+      const figures = [lowerIsBetter('1 p50', median(singles), 's')];
       for (const count of new Set([50, bench.size('clusters')]))
         figures.push(...(await measure(bench, hubs, count)));
       await sleep(IDLE_MS);
@@ -38,7 +43,7 @@ export const migration: Scenario = {
       await sleep(IDLE_MS);
       return [
         ...figures,
-        lower(
+        lowerIsBetter(
           'idle agent',
           (((await hubs.usage()).agents - before.agents) / TWO_HUBS.length / (IDLE_MS / 1000)) * 100,
           'CPU %',
@@ -48,7 +53,7 @@ export const migration: Scenario = {
 };
 
 /** The migration benchmarks that are slow or need Java. */
-export const migrationLarge: Scenario = {
+export const migrationLargeScenario: Scenario = {
   name: 'migration-large',
   summary: 'the largest migration, a migration over Kafka, and six pairs of three hubs in both queue modes',
   sizes: {
@@ -72,27 +77,27 @@ export const migrationLarge: Scenario = {
     }
     if (bench.size('pair') === 1) return figures;
     const [byPair, global] = [
-      await sixPairs('pair', bench.size('pair')),
-      await sixPairs('global', bench.size('pair')),
+      await measureSixPairs('pair', bench.size('pair')),
+      await measureSixPairs('global', bench.size('pair')),
     ];
     return [
       ...figures,
-      lower('pairs at once', byPair, 's'),
-      lower('pairs in turn', global, 's'),
+      lowerIsBetter('pairs at once', byPair, 's'),
+      lowerIsBetter('pairs in turn', global, 's'),
       { name: 'pairs gain', value: global / byPair, unit: 'times', better: 'higher' },
     ];
   },
 };
 
 /** Creates the clusters, and returns a function that migrates them. */
-async function prepare(
+async function prepareMigration(
   hubs: BenchHubs,
   options: { name: string; count: number; from?: string; to?: string; reconnect?: string },
 ): Promise<() => Promise<{ seconds: number; workflowId: string }>> {
   const { name, count, from = 'hub-a', to = 'hub-b', reconnect } = options;
   const clusters = Array.from({ length: count }, (_, index) => `${name}-${index}`);
   await hubs.addClusters(from, clusters, { leaseSeconds: 3600 });
-  if (reconnect !== undefined) await hubs.setKnobs(clusters, { reconnect });
+  if (reconnect !== undefined) await hubs.setDelays(clusters, { reconnect });
   const metadata = { namespace: GLOBAL_HUB_NAMESPACE, name };
   return async () => {
     // Polling would add a significant share to the API server load that the migration causes.
@@ -104,12 +109,12 @@ async function prepare(
       spec: { from, to, includedManagedClusters: clusters },
     });
     const { object: now, at } = await watch
-      .until(name, ({ status }) => isEndPhase(status?.phase))
+      .until(name, ({ status }) => isMigrationEndPhase(status?.phase))
       .finally(() => void watch.close());
     const seconds = (at - began) / 1000;
     const oracle = await hubs.oracle();
     if (
-      conditionOf(now, 'ResourceCleaned')?.status !== 'True' ||
+      findMigrationCondition(now, 'ResourceCleaned')?.status !== 'True' ||
       clusters.some((cluster) => oracle.clusters[cluster] !== to || cluster in oracle.violations)
     )
       throw new Error(
@@ -120,21 +125,21 @@ async function prepare(
 }
 
 async function measure({ progress }: Bench, hubs: BenchHubs, count: number): Promise<Figure[]> {
-  const move = await prepare(hubs, { name: `of${count}`, count });
-  progress.say(`  moving ${count} clusters`);
+  const move = await prepareMigration(hubs, { name: `of${count}`, count });
+  progress.print(`  moving ${count} clusters`);
   const before = await hubs.usage();
   const { seconds, workflowId } = await move();
   const after = await hubs.usage();
   const { historyLength, historySize = 0 } = await hubs.temporal.workflow.getHandle(workflowId).describe();
   return [
-    lower(`${count} time`, seconds, 's'),
-    ...(['temporal', 'bridge and worker', 'agents'] as const).map((who) =>
-      lower(`${count} ${who}`, after[who] - before[who], 'CPU s'),
+    lowerIsBetter(`${count} time`, seconds, 's'),
+    ...(['temporal', 'bridge and worker', 'agents'] as const).map((component) =>
+      lowerIsBetter(`${count} ${component}`, after[component] - before[component], 'CPU s'),
     ),
-    lower(`${count} writes a cluster`, (after.writes - before.writes) / count, 'requests'),
-    lower(`${count} agent peak`, after.agentPeakMiB, 'MiB'),
-    lower(`${count} events`, historyLength, 'events'),
-    lower(`${count} history`, historySize / 1024, 'KiB'),
+    lowerIsBetter(`${count} writes a cluster`, (after.writes - before.writes) / count, 'requests'),
+    lowerIsBetter(`${count} agent peak`, after.agentPeakMiB, 'MiB'),
+    lowerIsBetter(`${count} events`, historyLength, 'events'),
+    lowerIsBetter(`${count} history`, historySize / 1024, 'KiB'),
   ];
 }
 
@@ -142,7 +147,7 @@ async function measure({ progress }: Bench, hubs: BenchHubs, count: number): Pro
  * Returns the seconds until all six migrations have finished. It is the median of several rounds, because the first
  * runs on cold servers.
  */
-const sixPairs = (queue: string, count: number): Promise<number> =>
+const measureSixPairs = (queue: string, count: number): Promise<number> =>
   withHubs({ names: THREE_HUBS }, { DROVER_MIGRATION_QUEUE: queue }, async (hubs) => {
     const pairs = THREE_HUBS.flatMap((from) =>
       THREE_HUBS.filter((to) => to !== from).map((to) => ({ from, to })),
@@ -151,7 +156,7 @@ const sixPairs = (queue: string, count: number): Promise<number> =>
     while (rounds.length < ROUNDS) {
       const moves = await Promise.all(
         pairs.map((pair, index) =>
-          prepare(hubs, { ...pair, name: `r${rounds.length}p${index}`, count, reconnect: '5s' }),
+          prepareMigration(hubs, { ...pair, name: `r${rounds.length}p${index}`, count, reconnect: '5s' }),
         ),
       );
       rounds.push(

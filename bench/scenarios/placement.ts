@@ -2,21 +2,21 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { History } from '@temporalio/common/proto-utils';
 import { tsToMs } from '@temporalio/common/time';
 import type { Bench, Scenario } from '../lib/bench.js';
-import { timesOf, type Figure } from '../lib/figures.js';
-import { openHub, type Hub } from '../lib/hub.js';
-import { measured } from '../lib/measure.js';
-import { usageOf } from '../lib/processes.js';
-import { during } from '../lib/progress.js';
+import { latencyFigures, type Figure } from '../lib/figures.js';
+import { openPlacementHub, type PlacementHub } from '../lib/hub.js';
+import { measureCosts } from '../lib/measure.js';
+import { readProcessUsage } from '../lib/processes.js';
+import { withProgressStep } from '../lib/progress.js';
 import { sum } from '../lib/statistics.js';
 
-const ON_A_HUB = { needs: 'embedded', fresh: true, once: true } as const;
+const HUB_SCENARIO_OPTIONS = { needs: 'embedded', fresh: true, once: true } as const;
 /** Time for the work that follows a deployment or a restart to finish. */
 const SETTLE_MS = 20_000;
 /** Time for the workflow run that follows a plan to start. */
 const REST_MS = 2000;
 
-export const placement: Scenario = {
-  ...ON_A_HUB,
+export const placementScenario: Scenario = {
+  ...HUB_SCENARIO_OPTIONS,
   name: 'placement',
   summary:
     'many concurrent failovers, sequential failovers and relocations, then many failovers from a dead primary cluster',
@@ -25,7 +25,7 @@ export const placement: Scenario = {
     applications: { value: 100, meaning: 'applications that fail over at once' },
   },
   async run(bench) {
-    const hub = await openHub(bench);
+    const hub = await openPlacementHub(bench);
     try {
       const few = await hub.deploy(bench.size('moves'));
       const many = await hub.deploy(bench.size('applications'));
@@ -34,7 +34,7 @@ export const placement: Scenario = {
         ...(await allAtOnce(bench, hub, many)),
         ...(await oneByOne(bench, hub, { names: few, action: 'Failover', cluster: 'west' })),
         ...(await oneByOne(bench, hub, { names: few, action: 'Relocate', cluster: 'east' })),
-        await fromDeadHome(bench, hub, many),
+        await failOverFromDeadPrimary(bench, hub, many),
       ];
     } finally {
       await hub.controls.close();
@@ -42,8 +42,8 @@ export const placement: Scenario = {
   },
 };
 
-export const placementIdle: Scenario = {
-  ...ON_A_HUB,
+export const placementIdleScenario: Scenario = {
+  ...HUB_SCENARIO_OPTIONS,
   name: 'placement-idle',
   summary: 'the cost of protected applications while idle, and during a restart of the bridge',
   sizes: {
@@ -51,16 +51,16 @@ export const placementIdle: Scenario = {
     seconds: { value: 600, meaning: 'seconds to measure' },
   },
   async run(bench) {
-    const hub = await openHub(bench);
+    const hub = await openPlacementHub(bench);
     try {
       const memory = async (): Promise<number> =>
-        (await usageOf((await bench.system.pids()).bridge ?? 0))?.rssMiB ?? 0;
+        (await readProcessUsage((await bench.system.pids()).bridge ?? 0))?.rssMiB ?? 0;
       const empty = await memory();
       const names = await hub.deploy(bench.size('applications'));
       await sleep(SETTLE_MS);
-      const [seconds, events] = [bench.size('seconds'), await eventsOf(hub, names)];
-      const { figures } = await during(bench.progress, `${seconds} s idle`, () =>
-        measured(bench, { prefix: '', runs: 1, per: '', ownWrites: 0 }, () => sleep(seconds * 1000)),
+      const [seconds, events] = [bench.size('seconds'), await countHistoryEvents(hub, names)];
+      const { figures } = await withProgressStep(bench.progress, `${seconds} s idle`, () =>
+        measureCosts(bench, { prefix: '', runs: 1, per: '', ownWrites: 0 }, () => sleep(seconds * 1000)),
       );
       return [
         {
@@ -69,7 +69,12 @@ export const placementIdle: Scenario = {
           unit: 'CPU %',
           better: 'lower',
         },
-        { name: 'new events', value: (await eventsOf(hub, names)) - events, unit: 'events', better: 'lower' },
+        {
+          name: 'new events',
+          value: (await countHistoryEvents(hub, names)) - events,
+          unit: 'events',
+          better: 'lower',
+        },
         { name: 'more memory, bridge', value: (await memory()) - empty, unit: 'MiB', better: 'lower' },
         {
           name: 'writes after a restart',
@@ -87,31 +92,31 @@ export const placementIdle: Scenario = {
 
 async function oneByOne(
   bench: Bench,
-  hub: Hub,
+  hub: PlacementHub,
   { names, action, cluster }: { names: string[]; action: 'Failover' | 'Relocate'; cluster: string },
 ): Promise<Figure[]> {
   const prefix = action.toLowerCase();
   const times: { placed: number; completed: number; asking: number }[] = [];
-  const questions = await hub.watchQuestions();
+  const viewLatency = await hub.watchViewLatency();
   await sleep(REST_MS);
   const runs = await Promise.all(names.map((name) => hub.run(name)));
   const writes = await hub.writes();
-  const { figures } = await during(bench.progress, `${prefix}, one by one`, () =>
-    measured(bench, { prefix, runs: names.length, per: 'each', ownWrites: names.length }, async () => {
+  const { figures } = await withProgressStep(bench.progress, `${prefix}, one by one`, () =>
+    measureCosts(bench, { prefix, runs: names.length, per: 'each', ownWrites: names.length }, async () => {
       for (const name of names) {
-        const before = questions.waited();
-        times.push({ ...(await hub.move(name, action, cluster)), asking: questions.waited() - before });
+        const before = viewLatency.waited();
+        times.push({ ...(await hub.move(name, action, cluster)), asking: viewLatency.waited() - before });
       }
     }),
   );
-  await questions.close();
-  const waits = await Promise.all(runs.map(async ({ history }) => waitedIn(await history())));
+  await viewLatency.close();
+  const waits = await Promise.all(runs.map(async ({ history }) => timeWaitingForAgents(await history())));
   return [
-    ...timesOf(
+    ...latencyFigures(
       `${prefix} own time`,
       times.map(({ completed, asking }, index) => completed - asking - (waits[index] ?? 0)),
     ),
-    ...timesOf(
+    ...latencyFigures(
       `${prefix} fresh answers`,
       times.map(({ asking }) => asking),
     ),
@@ -121,11 +126,11 @@ async function oneByOne(
       unit: 'requests',
       better: 'lower',
     },
-    ...timesOf(
+    ...latencyFigures(
       `${prefix} placed`,
       times.map(({ placed }) => placed),
     ),
-    ...timesOf(
+    ...latencyFigures(
       `${prefix} completed`,
       times.map(({ completed }) => completed),
     ),
@@ -134,7 +139,7 @@ async function oneByOne(
 }
 
 /** Returns the milliseconds that a workflow run slept while waiting for agents. */
-function waitedIn({ events }: History): number {
+function timeWaitingForAgents({ events }: History): number {
   let waited = 0;
   let since: number | undefined;
   for (const event of events ?? []) {
@@ -150,13 +155,16 @@ function waitedIn({ events }: History): number {
   return waited;
 }
 
-async function allAtOnce(bench: Bench, hub: Hub, names: string[]): Promise<Figure[]> {
-  const { value: times, figures } = await during(bench.progress, `${names.length} failovers at once`, () =>
-    measured(
-      bench,
-      { prefix: 'at once', runs: names.length, per: 'each', ownWrites: names.length, memory: true },
-      () => Promise.all(names.map((name) => hub.move(name, 'Failover', 'west'))),
-    ),
+async function allAtOnce(bench: Bench, hub: PlacementHub, names: string[]): Promise<Figure[]> {
+  const { value: times, figures } = await withProgressStep(
+    bench.progress,
+    `${names.length} failovers at once`,
+    () =>
+      measureCosts(
+        bench,
+        { prefix: 'at once', runs: names.length, per: 'each', ownWrites: names.length, memory: true },
+        () => Promise.all(names.map((name) => hub.move(name, 'Failover', 'west'))),
+      ),
   );
   return [
     {
@@ -176,10 +184,12 @@ async function allAtOnce(bench: Bench, hub: Hub, names: string[]): Promise<Figur
 }
 
 /** The hub has not noticed the outage yet, so each failover queries its primary cluster for five seconds. */
-async function fromDeadHome(bench: Bench, hub: Hub, names: string[]): Promise<Figure> {
+async function failOverFromDeadPrimary(bench: Bench, hub: PlacementHub, names: string[]): Promise<Figure> {
   await hub.embedded.killSite('west');
-  const times = await during(bench.progress, `${names.length} failovers from a dead primary cluster`, () =>
-    Promise.all(names.map((name) => hub.place(name, 'Failover', 'east'))),
+  const times = await withProgressStep(
+    bench.progress,
+    `${names.length} failovers from a dead primary cluster`,
+    () => Promise.all(names.map((name) => hub.place(name, 'Failover', 'east'))),
   );
   return { name: 'home dead, last placed', value: Math.max(...times) / 1000, unit: 's', better: 'lower' };
 }
@@ -191,13 +201,13 @@ const cpuOf = (figures: Figure[], processes: string[]): number =>
     ),
   );
 
-async function eventsOf(hub: Hub, names: string[]): Promise<number> {
+async function countHistoryEvents(hub: PlacementHub, names: string[]): Promise<number> {
   let events = 0;
   for (const name of names) events += (await hub.run(name)).events;
   return events;
 }
 
-async function writesAfterRestart({ embedded, controls }: Hub): Promise<number> {
+async function writesAfterRestart({ embedded, controls }: PlacementHub): Promise<number> {
   let writes = 0;
   const stop = controls.onChange(() => void (writes += 1));
   await embedded.kill('bridge');

@@ -2,11 +2,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { request } from 'undici';
 import type { Bench, Scenario } from '../lib/bench.js';
 import type { Figure } from '../lib/figures.js';
-import { execute, expectSuccess, prepareRuns } from '../lib/load.js';
-import { measured } from '../lib/measure.js';
+import { executeRuns, expectSuccess, prepareRuns } from '../lib/load.js';
+import { measureCosts } from '../lib/measure.js';
 import { processAgeSeconds } from '../lib/processes.js';
-import { during } from '../lib/progress.js';
-import type { Embedded } from '../lib/system.js';
+import { withProgressStep } from '../lib/progress.js';
+import type { LocalEnvironmentControl } from '../lib/system.js';
 import type { PlannedRun } from '../peers/peer.js';
 
 /** A bridge reconciles existing objects immediately. Any deferred work happens within this time. */
@@ -14,7 +14,7 @@ const SETTLE_MS = 15_000;
 /** The same as the readiness timeout of `up`. */
 const READY_MS = 150_000;
 
-export const readmission: Scenario = {
+export const readmissionScenario: Scenario = {
   name: 'readmission',
   summary: 'the bridge starts with 500 plans and 1,400 finished executions',
   sizes: {
@@ -27,21 +27,27 @@ export const readmission: Scenario = {
   async run(bench) {
     const { embedded } = bench.system;
     if (embedded === undefined) throw new Error('restarting the bridge requires the local environment');
-    await makeExecutions(bench, { plans: bench.size('plans'), executions: bench.size('executions') });
+    await createFinishedExecutions(bench, {
+      plans: bench.size('plans'),
+      executions: bench.size('executions'),
+    });
     await embedded.stop('bridge');
-    return startBridge(bench, embedded);
+    return measureBridgeStart(bench, embedded);
   },
 };
 
 /** Starts a stopped bridge, and measures its time to readiness, its writes and their cost. */
-export async function startBridge(
+export async function measureBridgeStart(
   bench: Bench,
-  embedded: Embedded,
-  how?: Parameters<Embedded['restore']>[0],
+  embedded: LocalEnvironmentControl,
+  bridgeSettings?: Parameters<LocalEnvironmentControl['restore']>[0],
 ): Promise<Figure[]> {
-  const { value: seconds, figures } = await during(bench.progress, 'starting the bridge', () =>
-    measured(bench, { prefix: '', runs: 1, per: '', ownWrites: 0, memory: true }, async () => {
-      const [at] = await Promise.all([whenReady(await embedded.readyUrl('bridge')), embedded.restore(how)]);
+  const { value: seconds, figures } = await withProgressStep(bench.progress, 'starting the bridge', () =>
+    measureCosts(bench, { prefix: '', runs: 1, per: '', ownWrites: 0, memory: true }, async () => {
+      const [at] = await Promise.all([
+        whenReady(await embedded.readyUrl('bridge')),
+        embedded.restore(bridgeSettings),
+      ]);
       const { bridge = 0 } = await bench.system.pids();
       const age = (await processAgeSeconds(bridge)) ?? 0;
       const ready = age - (performance.now() - at) / 1000;
@@ -69,7 +75,7 @@ function objectWrites(figures: readonly Figure[]): number {
 }
 
 /** Runs the plans repeatedly until there are enough executions. */
-export async function makeExecutions(
+export async function createFinishedExecutions(
   bench: Bench,
   { plans, executions }: { plans: number; executions: number },
 ): Promise<void> {
@@ -79,7 +85,7 @@ export async function makeExecutions(
     const inTurn = planned
       .slice(0, left)
       .map((run): PlannedRun => ({ ...run, name: `${run.name}-r${round}`, plan: run.name }));
-    const ended = await execute(bench, inTurn, {
+    const ended = await executeRuns(bench, inTurn, {
       parallel: 24,
       limitMs: 120_000 + plans * 2000,
       text: `round ${round + 1}, ${left} executions remaining`,

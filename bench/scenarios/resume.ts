@@ -2,8 +2,8 @@ import { exec } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { Bench, Scenario } from '../lib/bench.js';
 import type { Figure } from '../lib/figures.js';
-import { createRun, prepareRuns, watchRuns, whenEnded, within } from '../lib/load.js';
-import { during } from '../lib/progress.js';
+import { createRun, prepareRuns, watchRuns, whenEnded, withBenchTimeout } from '../lib/load.js';
+import { withProgressStep } from '../lib/progress.js';
 import type { Call } from '../lib/recorder.js';
 import type { PlannedRun } from '../peers/peer.js';
 
@@ -13,7 +13,7 @@ const SHAPE = { stages: 3, actions: 3 };
  */
 const KILL_AT = 5;
 
-export const resume: Scenario = {
+export const resumeScenario: Scenario = {
   name: 'resume',
   summary: 'kill -9 in the middle of a 3x3 run whose calls take 1 s',
   sizes: { 'call-ms': { value: 1000, meaning: 'duration of a call in milliseconds' } },
@@ -21,14 +21,14 @@ export const resume: Scenario = {
   needs: 'processes',
   async run(bench) {
     const delay = bench.size('call-ms');
-    const victims = victimsOf(bench);
+    const victims = listVictims(bench);
     const planned = await prepareRuns(bench, { shape: { ...SHAPE, delay }, count: victims.length });
     const figures: Figure[] = [];
     for (const [index, victim] of victims.entries()) {
       const run = planned[index];
       if (run === undefined) throw new Error('no run was planned');
       figures.push(
-        ...(await during(bench.progress, `killing the ${victim.name}`, () =>
+        ...(await withProgressStep(bench.progress, `killing the ${victim.name}`, () =>
           killOnce(bench, victim, run, delay),
         )),
       );
@@ -43,7 +43,7 @@ interface Victim {
   restart(): Promise<unknown>;
 }
 
-function victimsOf({ system, commands }: Bench): Victim[] {
+function listVictims({ system, commands }: Bench): Victim[] {
   const { embedded } = system;
   const { kill, restart } = commands;
   if (kill !== undefined && restart !== undefined) {
@@ -74,7 +74,7 @@ async function killOnce(bench: Bench, victim: Victim, run: PlannedRun, delay: nu
       });
     });
     await createRun(bench, run);
-    await within(120_000, () => `${KILL_AT} calls of ${run.name} did not arrive`, reached);
+    await withBenchTimeout(120_000, () => `${KILL_AT} calls of ${run.name} did not arrive`, reached);
     await victim.kill();
     const killedAt = performance.now();
     const before = recorder.under(path).filter(({ at }) => at <= killedAt);
@@ -91,7 +91,7 @@ async function killOnce(bench: Bench, victim: Victim, run: PlannedRun, delay: nu
     });
     const restartedAt = performance.now();
     await victim.restart();
-    const seen = await within(180_000, () => `${run.name} did not finish after the restart`, ended);
+    const seen = await withBenchTimeout(180_000, () => `${run.name} did not finish after the restart`, ended);
     const after = recorder.under(path).filter(({ at }) => at > killedAt);
     const total = SHAPE.stages * SHAPE.actions;
     const left = ((total - answered.size) * delay) / 1000;
@@ -117,13 +117,13 @@ async function killOnce(bench: Bench, victim: Victim, run: PlannedRun, delay: nu
       },
       {
         name: name('finished actions repeated'),
-        value: repeated(after, answered),
+        value: countRepeated(after, answered),
         unit: 'calls',
         better: 'lower',
       },
       {
         name: name('calls under way sent again'),
-        value: repeated(after, new Set([...known].filter((call) => !answered.has(call)))),
+        value: countRepeated(after, new Set([...known].filter((call) => !answered.has(call)))),
         unit: 'calls',
         better: 'lower',
       },
@@ -139,5 +139,5 @@ async function killOnce(bench: Bench, victim: Victim, run: PlannedRun, delay: nu
   }
 }
 
-const repeated = (calls: readonly Call[], paths: ReadonlySet<string>): number =>
+const countRepeated = (calls: readonly Call[], paths: ReadonlySet<string>): number =>
   calls.filter(({ path }) => paths.has(path)).length;

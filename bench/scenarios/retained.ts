@@ -5,18 +5,18 @@ import { isRetryable } from '../../kube/error.js';
 import type { TypedObject } from '../../kube/object.js';
 import type { Bench, Scenario } from '../lib/bench.js';
 import { installCommands } from '../lib/command.js';
-import { timesOf, type Figure } from '../lib/figures.js';
+import { latencyFigures, type Figure } from '../lib/figures.js';
 import { latencies } from '../lib/load.js';
 import { measureRuns } from '../lib/measure-runs.js';
-import { measured } from '../lib/measure.js';
-import { during } from '../lib/progress.js';
-import { makeExecutions, startBridge } from './readmission.js';
+import { measureCosts } from '../lib/measure.js';
+import { withProgressStep } from '../lib/progress.js';
+import { createFinishedExecutions, measureBridgeStart } from './readmission.js';
 
 /** Time for the bridge to finish its last writes for a run. */
 const SETTLE_MS = 5000;
 const REMOVING_MS = 60_000;
 
-export const retained: Scenario = {
+export const retainedScenario: Scenario = {
   name: 'retained',
   summary:
     '20,000 plans and 100,000 finished executions: bridge start, new runs, listing, and removal of old executions',
@@ -31,17 +31,22 @@ export const retained: Scenario = {
   async run(bench) {
     const { embedded } = bench.system;
     if (embedded === undefined) throw new Error('restarting the bridge requires the local environment');
-    await makeExecutions(bench, { plans: 1, executions: bench.size('each') });
+    await createFinishedExecutions(bench, { plans: 1, executions: bench.size('each') });
     await sleep(SETTLE_MS);
     await embedded.stop('bridge');
-    const family = [...(await all(bench, 'DRPlan')), ...(await all(bench, 'DRPlanExecution'))];
-    await during(bench.progress, 'copying a plan and its executions', () =>
-      embedded.plant(copies(family, bench.size('plans') - 1)),
+    const planAndExecutions = [
+      ...(await listAll(bench, 'DRPlan')),
+      ...(await listAll(bench, 'DRPlanExecution')),
+    ];
+    await withProgressStep(bench.progress, 'copying a plan and its executions', () =>
+      embedded.seedEtcd(copies(planAndExecutions, bench.size('plans') - 1)),
     );
-    await during(bench.progress, "waiting for the API server's cache", () => untilCached(bench));
-    const listed = await during(bench.progress, 'listing them', () => listing(bench));
+    await withProgressStep(bench.progress, "waiting for the API server's cache", () =>
+      waitForWatchCache(bench),
+    );
+    const listed = await withProgressStep(bench.progress, 'listing them', () => measureListing(bench));
     const heapMiB = bench.size('limit') / 2;
-    const started = await startBridge(bench, embedded, { heapMiB });
+    const started = await measureBridgeStart(bench, embedded, { heapMiB });
     const { ended } = await measureRuns(bench, {
       shape: { stages: 1, actions: 1 },
       prefix: '1x1',
@@ -53,33 +58,33 @@ export const retained: Scenario = {
     });
     await embedded.stop('bridge');
     await embedded.restore({ heapMiB, env: { DROVER_HISTORY_LIMIT: '1' } });
-    const removing = await during(bench.progress, 'removing old executions', () =>
-      measured(bench, { prefix: 'removing,', runs: 1, per: 'a minute', ownWrites: 0, memory: true }, () =>
+    const removing = await withProgressStep(bench.progress, 'removing old executions', () =>
+      measureCosts(bench, { prefix: 'removing,', runs: 1, per: 'a minute', ownWrites: 0, memory: true }, () =>
         sleep(REMOVING_MS),
       ),
     );
-    return [...started, ...timesOf('1x1', latencies(ended)), ...listed, ...removing.figures];
+    return [...started, ...latencyFigures('1x1', latencies(ended)), ...listed, ...removing.figures];
   },
 };
 
-const all = async ({ system }: Bench, kind: string): Promise<TypedObject[]> =>
+const listAll = async ({ system }: Bench, kind: string): Promise<TypedObject[]> =>
   (await system.kube.list<TypedObject>({ apiVersion: API_VERSION, kind })).items;
 
 /**
  * Generates copies of a plan and its executions, whose names start with the plan's. Each copy has its own names and
  * UIDs.
  */
-function* copies(family: readonly TypedObject[], count: number): Generator<TypedObject> {
-  const original = JSON.stringify(family);
+function* copies(planAndExecutions: readonly TypedObject[], count: number): Generator<TypedObject> {
+  const original = JSON.stringify(planAndExecutions);
   for (let index = 0; index < count; index += 1) {
-    let text = original.replaceAll(family[0]?.metadata.name ?? '', `copy-${index}`);
-    for (const { metadata } of family) text = text.replaceAll(metadata.uid ?? '', randomUUID());
+    let text = original.replaceAll(planAndExecutions[0]?.metadata.name ?? '', `copy-${index}`);
+    for (const { metadata } of planAndExecutions) text = text.replaceAll(metadata.uid ?? '', randomUUID());
     yield* JSON.parse(text) as TypedObject[];
   }
 }
 
 /** A list times out while the API server's cache is behind etcd. */
-async function untilCached({ system }: Bench): Promise<void> {
+async function waitForWatchCache({ system }: Bench): Promise<void> {
   const { metadata } = await system.kube.list({ apiVersion: 'v1', kind: 'Namespace' });
   const version = metadata.resourceVersion;
   for (;;) {
@@ -97,7 +102,7 @@ async function untilCached({ system }: Bench): Promise<void> {
   }
 }
 
-async function listing({ system }: Bench): Promise<Figure[]> {
+async function measureListing({ system }: Bench): Promise<Figure[]> {
   const installed = await installCommands();
   try {
     const { ms, peakMiB } = await installed.run(['--kubeconfig', system.kubeconfig, 'get', '-A']);

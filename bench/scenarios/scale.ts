@@ -8,7 +8,7 @@ const REPLICAS = [1, 2, 4];
 /** Warm-up runs per replica. Compiling its hot code costs a process about as much as twenty runs, once per lifetime. */
 const WARM_UP = 50;
 
-export const scale: Scenario = {
+export const scaleScenario: Scenario = {
   name: 'scale',
   summary: 'many runs of 3x3 at once with 1, 2 and 4 bridges and workers',
   sizes: { runs: { value: 100, meaning: 'runs of each measurement' } },
@@ -53,14 +53,14 @@ async function measureWith(bench: Bench, replicas: number): Promise<{ figures: F
       text: `${prefix} ${count} at once`,
       memory: true,
     });
-    const throughput: Figure = {
+    const throughputFigure: Figure = {
       name: `${prefix} throughput`,
       value: (count / wallSeconds(ended, begun)) * 60,
       unit: 'runs/min',
       better: 'higher',
     };
     const cpu = costs.find(({ name }) => name === `${prefix} CPU per run`)?.value ?? 0;
-    return { figures: [throughput, ...costs], cpu };
+    return { figures: [throughputFigure, ...costs], cpu };
   } finally {
     await end();
   }

@@ -1,12 +1,12 @@
 import type { Scenario } from '../lib/bench.js';
-import { during } from '../lib/progress.js';
+import { withProgressStep } from '../lib/progress.js';
 import { measureCallbacks } from '../terraform/callbacks.js';
-import { measureIdle } from '../terraform/idle.js';
-import { measureCancel, measureRuns } from '../terraform/runs.js';
-import { openSite } from '../terraform/site.js';
+import { measureIdleWorkspaces } from '../terraform/idle.js';
+import { measureTerraformCancel, measureTerraformRuns } from '../terraform/runs.js';
+import { openTerraformBench } from '../terraform/site.js';
 import { measureStates } from '../terraform/states.js';
 
-export const terraform: Scenario = {
+export const terraformScenario: Scenario = {
   name: 'terraform',
   summary:
     'Terraform runs: overhead over the engine, cancellation, state storage, run task results, idle workspaces',
@@ -22,14 +22,14 @@ export const terraform: Scenario = {
   once: true,
   async run(bench) {
     const { progress } = bench;
-    const site = await openSite(bench);
+    const site = await openTerraformBench(bench);
     try {
       return [
-        ...(await during(progress, 'planning and applying', () => measureRuns(site))),
-        ...(await during(progress, 'cancelling plans', () => measureCancel(site))),
-        ...(await during(progress, 'storing states', () => measureStates(site))),
+        ...(await withProgressStep(progress, 'planning and applying', () => measureTerraformRuns(site))),
+        ...(await withProgressStep(progress, 'cancelling plans', () => measureTerraformCancel(site))),
+        ...(await withProgressStep(progress, 'storing states', () => measureStates(site))),
         ...(await measureCallbacks(bench)),
-        ...(await during(progress, 'measuring idle workspaces', () => measureIdle(site))),
+        ...(await withProgressStep(progress, 'measuring idle workspaces', () => measureIdleWorkspaces(site))),
       ];
     } finally {
       await site.close();

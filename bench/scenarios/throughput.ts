@@ -1,5 +1,5 @@
 import type { Scenario } from '../lib/bench.js';
-import { timesOf } from '../lib/figures.js';
+import { latencyFigures } from '../lib/figures.js';
 import type { Figure } from '../lib/figures.js';
 import { latencies, wallSeconds } from '../lib/load.js';
 import { measureRuns } from '../lib/measure-runs.js';
@@ -10,7 +10,7 @@ const SHAPES = [
 ];
 const WARM_UP = 10;
 
-export const throughput: Scenario = {
+export const throughputScenario: Scenario = {
   name: 'throughput',
   summary: 'many runs created at once: 300 of 1x1, 100 of 3x3',
   sizes: { runs: { value: 300, meaning: '1x1 runs; a third as many 3x3' } },
@@ -38,7 +38,10 @@ export const throughput: Scenario = {
           better: 'higher',
         },
         { name: `${shape.name} all ended after`, value: seconds, unit: 's', better: 'lower' },
-        ...timesOf(shape.name, latencies(ended)).map((figure) => ({ ...figure, detail: true as const })),
+        ...latencyFigures(shape.name, latencies(ended)).map((figure) => ({
+          ...figure,
+          detail: true as const,
+        })),
         ...costs,
       );
     }

@@ -1,10 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeObject } from '../../kube/object.js';
 import type { Bench, Scenario } from '../lib/bench.js';
-import { execute, expectSuccess, forAll, latencies, prepareRuns, within } from '../lib/load.js';
-import { measured } from '../lib/measure.js';
+import {
+  executeRuns,
+  expectSuccess,
+  forEachConcurrently,
+  latencies,
+  prepareRuns,
+  withBenchTimeout,
+} from '../lib/load.js';
+import { measureCosts } from '../lib/measure.js';
 import { watchObjects } from '../lib/object-watch.js';
-import { during } from '../lib/progress.js';
+import { withProgressStep } from '../lib/progress.js';
 import { median } from '../lib/statistics.js';
 
 const API_VERSION = 'dr.bkbcs.tencent.com/v1alpha1';
@@ -13,7 +20,7 @@ const WIDTH = 100;
 const AWAITED = 'comes-late';
 const CALM_MS = 5000;
 
-export const waits: Scenario = {
+export const waitsScenario: Scenario = {
   name: 'waits',
   summary: 'one run at a time while 1,000 actions wait for an object',
   sizes: {
@@ -22,18 +29,20 @@ export const waits: Scenario = {
     seconds: { value: 20, meaning: 'seconds to measure while nothing else happens' },
   },
   async run(bench) {
-    const alone = await latencyOf(bench, 'alone');
+    const alone = await measureLatency(bench, 'alone');
     const namespace = await bench.namespace();
-    await during(bench.progress, 'starting the waits', () => beginWaiting(bench, namespace));
-    const beside = await latencyOf(bench, 'beside');
+    await withProgressStep(bench.progress, 'starting the waits', () => beginWaiting(bench, namespace));
+    const beside = await measureLatency(bench, 'beside');
     const seconds = bench.size('seconds');
-    const { figures } = await during(bench.progress, 'measuring while waiting', async () => {
+    const { figures } = await withProgressStep(bench.progress, 'measuring while waiting', async () => {
       await sleep(CALM_MS);
-      return measured(bench, { prefix: 'waiting,', runs: seconds, per: 'a second', ownWrites: 0 }, () =>
+      return measureCosts(bench, { prefix: 'waiting,', runs: seconds, per: 'a second', ownWrites: 0 }, () =>
         sleep(seconds * 1000),
       );
     });
-    const released = await during(bench.progress, 'ending all waits', () => endWaiting(bench, namespace));
+    const released = await withProgressStep(bench.progress, 'ending all waits', () =>
+      endWaiting(bench, namespace),
+    );
     return [
       { name: '1x1 p50 alone', value: alone, unit: 'ms', better: 'lower' },
       { name: '1x1 p50 beside waits', value: beside, unit: 'ms', better: 'lower' },
@@ -43,10 +52,10 @@ export const waits: Scenario = {
   },
 };
 
-async function latencyOf(bench: Bench, prefix: string): Promise<number> {
+async function measureLatency(bench: Bench, prefix: string): Promise<number> {
   const count = bench.size('runs');
   const planned = await prepareRuns(bench, { shape: { stages: 1, actions: 1 }, count, prefix });
-  const ended = await execute(bench, planned, {
+  const ended = await executeRuns(bench, planned, {
     parallel: 1,
     limitMs: 60_000 + count * 10_000,
     text: `${count} runs, one at a time, ${prefix}`,
@@ -55,7 +64,7 @@ async function latencyOf(bench: Bench, prefix: string): Promise<number> {
   return median(latencies(ended));
 }
 
-const names = (bench: Bench): string[] =>
+const planNames = (bench: Bench): string[] =>
   Array.from({ length: Math.ceil(bench.size('waits') / WIDTH) }, (_, index) => `waits-${index}`);
 
 async function beginWaiting(bench: Bench, namespace: string): Promise<void> {
@@ -76,20 +85,20 @@ async function beginWaiting(bench: Bench, namespace: string): Promise<void> {
   }));
   await kube.create(object('DRWorkflow', 'waits', { actions: [start, ...waiting] }));
   const stages = [{ name: 's', workflows: [{ workflowRef: { name: 'waits' } }] }];
-  await forAll(names(bench), (name) => kube.create(object('DRPlan', name, { stages })));
+  await forEachConcurrently(planNames(bench), (name) => kube.create(object('DRPlan', name, { stages })));
   await sleep(CALM_MS);
-  await forAll(names(bench), (name) =>
+  await forEachConcurrently(planNames(bench), (name) =>
     kube.create(object('DRPlanExecution', name, { planRef: name, operationType: 'Execute' })),
   );
   const watch = await watchObjects<KubeObject>(kube, bench.peer.runType, namespace);
-  const runningOf = (found: KubeObject): number =>
+  const countRunning = (found: KubeObject): number =>
     JSON.stringify((found as { status?: unknown }).status ?? {}).split('"phase":"Running"').length - 1;
   try {
-    await within(
+    await withBenchTimeout(
       300_000,
       () => 'not all actions started waiting',
       // The run, its stage and its workflow report Running too.
-      Promise.all(names(bench).map((name) => watch.until(name, (found) => runningOf(found) >= WIDTH))),
+      Promise.all(planNames(bench).map((name) => watch.until(name, (found) => countRunning(found) >= WIDTH))),
     );
   } finally {
     await watch.close();
@@ -103,12 +112,12 @@ async function endWaiting(bench: Bench, namespace: string): Promise<number> {
   try {
     const begun = performance.now();
     await kube.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: AWAITED, namespace } });
-    const isOver = (found: KubeObject): boolean =>
+    const hasSucceeded = (found: KubeObject): boolean =>
       (found as { status?: { phase?: string } }).status?.phase === 'Succeeded';
-    await within(
+    await withBenchTimeout(
       300_000,
       () => 'not all waits ended',
-      Promise.all(names(bench).map((name) => watch.until(name, isOver))),
+      Promise.all(planNames(bench).map((name) => watch.until(name, hasSucceeded))),
     );
     return (performance.now() - begun) / 1000;
   } finally {

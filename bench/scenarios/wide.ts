@@ -3,7 +3,7 @@ import { latencies } from '../lib/load.js';
 import { measureRuns, statusKiB } from '../lib/measure-runs.js';
 import { median } from '../lib/statistics.js';
 
-export const wide: Scenario = {
+export const wideScenario: Scenario = {
   name: 'wide',
   summary: 'one stage of 500 parallel workflows',
   sizes: { workflows: { value: 500, meaning: 'workflows in the stage, each with one call' } },

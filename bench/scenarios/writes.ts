@@ -5,15 +5,15 @@ import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { Scenario } from '../lib/bench.js';
 import type { Figure } from '../lib/figures.js';
-import { execute, expectSuccess, prepareRuns } from '../lib/load.js';
-import { measured } from '../lib/measure.js';
-import { during } from '../lib/progress.js';
+import { executeRuns, expectSuccess, prepareRuns } from '../lib/load.js';
+import { measureCosts } from '../lib/measure.js';
+import { withProgressStep } from '../lib/progress.js';
 
 type Written = KubeObject & { status?: DRPlanExecutionStatus };
 type Write = (kube: KubeClient, object: Written, mark: string) => Promise<Written>;
 
 /** Two ways to write the same change, which updates one action and the run's message. */
-const WAYS: Record<string, Write> = {
+const WRITE_METHODS: Record<string, Write> = {
   'changed fields': (kube, object, mark) => {
     const status = object.status ?? {};
     return kube.patch<Written>(
@@ -29,7 +29,7 @@ const WAYS: Record<string, Write> = {
     kube.replace({ ...object, status: marked(object.status ?? {}, mark) }, { subresource: 'status' }),
 };
 
-export const writes: Scenario = {
+export const writesScenario: Scenario = {
   name: 'writes',
   summary: "the API server's cost of patching status fields compared with replacing the whole status",
   sizes: {
@@ -41,7 +41,7 @@ export const writes: Scenario = {
     const count = bench.size('writes');
     const shape = { stages: bench.size('stages'), actions: bench.size('actions') };
     const planned = await prepareRuns(bench, { shape, count: 1 });
-    const ended = await execute(bench, planned, {
+    const ended = await executeRuns(bench, planned, {
       parallel: 1,
       limitMs: 300_000,
       text: 'creating one execution',
@@ -58,13 +58,17 @@ export const writes: Scenario = {
         unit: 'KiB',
       },
     ];
-    for (const [way, write] of Object.entries(WAYS)) {
-      const { figures: found } = await during(bench.progress, `${count} writes, ${way}`, () =>
-        measured(bench, { prefix: `${way},`, runs: count, per: 'a write', ownWrites: count }, async () => {
-          for (let each = 0; each < count; each += 1) {
-            object = await write(bench.system.kube, object, `${way} ${each}`);
-          }
-        }),
+    for (const [method, write] of Object.entries(WRITE_METHODS)) {
+      const { figures: found } = await withProgressStep(bench.progress, `${count} writes, ${method}`, () =>
+        measureCosts(
+          bench,
+          { prefix: `${method},`, runs: count, per: 'a write', ownWrites: count },
+          async () => {
+            for (let each = 0; each < count; each += 1) {
+              object = await write(bench.system.kube, object, `${method} ${each}`);
+            }
+          },
+        ),
       );
       figures.push(...found);
     }

@@ -8,18 +8,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { DIGEST_HEADER } from '../../api/terraform/operation.js';
 import { RUNS_PATH, type PinnedRunTask, type RunPin } from '../../api/terraform/run-pin.js';
 import type { TaskCall, TaskRequestFacts } from '../../api/terraform/run-task.js';
-import { keyFolder } from '../../runtime/encryption/key-folder.js';
-import { openKeyRing } from '../../runtime/encryption/key-ring.js';
+import { createDirectoryKeySource } from '../../runtime/encryption/key-folder.js';
+import { openKeyring } from '../../runtime/encryption/key-ring.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import {
   openServerRequests,
   type ServerRequests,
 } from '../../components/terraform/shared/server-requests.js';
-import { mintToken } from '../../components/terraform/shared/server-tokens.js';
+import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
 import type { Bench } from '../lib/bench.js';
-import { timesOf, type Figure } from '../lib/figures.js';
-import { usageOf } from '../lib/processes.js';
-import { during } from '../lib/progress.js';
+import { latencyFigures, type Figure } from '../lib/figures.js';
+import { readProcessUsage } from '../lib/processes.js';
+import { withProgressStep } from '../lib/progress.js';
 
 /** The number of run tasks per run. All respond at the same stage. */
 const TASKS_OF_RUN = 50;
@@ -29,8 +29,8 @@ export async function measureCallbacks(bench: Bench): Promise<Figure[]> {
   const server = await startServer(bench.system.kubeconfig);
   try {
     const [count, rate] = [bench.size('callbacks'), bench.size('rate')];
-    const calls = await during(bench.progress, 'calling tasks', () => callTasks(server, count));
-    return await during(bench.progress, `${count} results, ${rate} per second`, () =>
+    const calls = await withProgressStep(bench.progress, 'calling tasks', () => callTasks(server, count));
+    return await withProgressStep(bench.progress, `${count} results, ${rate} per second`, () =>
       measure(server, calls, rate),
     );
   } finally {
@@ -67,20 +67,20 @@ async function startServer(kubeconfig: string): Promise<Server> {
   const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
   const { port, publicPort } = await new Promise<{ port: number; publicPort: number }>((resolve, reject) => {
     createInterface({ input: child.stdout }).on('line', (line) => {
-      const said = JSON.parse(line) as { msg: string; port: number; publicPort: number };
-      if (said.msg === 'server is ready') resolve(said);
+      const entry = JSON.parse(line) as { msg: string; port: number; publicPort: number };
+      if (entry.msg === 'server is ready') resolve(entry);
     });
     void ended.then(() => reject(new Error('drover-server exited before it was ready')));
   });
-  const ring = await openKeyRing({ source: keyFolder(keys), onFault: () => undefined });
-  const as = async (purpose: 'bridge' | 'worker'): Promise<ServerRequests> =>
+  const keyring = await openKeyring({ source: createDirectoryKeySource(keys), onFault: () => undefined });
+  const connectAs = async (purpose: 'bridge' | 'worker'): Promise<ServerRequests> =>
     openServerRequests({
       server: { url: `http://127.0.0.1:${port}` },
-      token: { kind: 'text', text: await mintToken(ring, { purpose, id: '' }) },
+      token: { kind: 'text', text: await mintServerToken(keyring, { purpose, id: '' }) },
       path: '/',
       digestHeader: DIGEST_HEADER,
     });
-  const [bridge, worker] = [await as('bridge'), await as('worker')];
+  const [bridge, worker] = [await connectAs('bridge'), await connectAs('worker')];
   return {
     pid: child.pid ?? 0,
     publicUrl: `http://127.0.0.1:${publicPort}`,
@@ -101,7 +101,7 @@ async function callTasks({ bridge, worker }: Server, count: number): Promise<Tas
   while (calls.length < count) {
     const run = randomUUID();
     const names = Array.from({ length: Math.min(TASKS_OF_RUN, count - calls.length) }, (_, n) => `task-${n}`);
-    await bridge.json('PUT', `${RUNS_PATH}/${run}/pin`, pinOf(run, names));
+    await bridge.json('PUT', `${RUNS_PATH}/${run}/pin`, buildRunPin(run, names));
     for (const name of names) {
       const path = `${RUNS_PATH}/${run}/tasks/pre_plan/${name}/call`;
       const { request } = await worker.json<TaskCall>('POST', path, {});
@@ -111,7 +111,7 @@ async function callTasks({ bridge, worker }: Server, count: number): Promise<Tas
   return calls;
 }
 
-const pinOf = (run: string, names: readonly string[]): RunPin => ({
+const buildRunPin = (run: string, names: readonly string[]): RunPin => ({
   run,
   workspace: randomUUID(),
   namespace: 'bench',
@@ -146,19 +146,19 @@ async function measure(
   calls: readonly TaskRequestFacts[],
   rate: number,
 ): Promise<Figure[]> {
-  const before = await usageOf(pid);
+  const before = await readProcessUsage(pid);
   const began = performance.now();
   const times = await Promise.all(
     calls.map(async ({ id, token }, n) => {
       await sleep((n * 1000) / rate);
-      return answer(`${publicUrl}/api/v2/task-results/${id}/callback`, token);
+      return sendResult(`${publicUrl}/api/v2/task-results/${id}/callback`, token);
     }),
   );
   const seconds = (performance.now() - began) / 1000;
-  const after = await usageOf(pid);
+  const after = await readProcessUsage(pid);
   const used = after === undefined || before === undefined ? undefined : after.cpuSeconds - before.cpuSeconds;
   return [
-    ...timesOf('callback', times),
+    ...latencyFigures('callback', times),
     { name: 'callbacks a second', value: calls.length / seconds, unit: '' },
     ...(used === undefined || after === undefined
       ? []
@@ -175,7 +175,7 @@ const RESULT = JSON.stringify({
 });
 
 /** Sends one result and returns the milliseconds until the response. */
-async function answer(url: string, token: string): Promise<number> {
+async function sendResult(url: string, token: string): Promise<number> {
   const began = performance.now();
   const response = await fetch(url, {
     method: 'PATCH',

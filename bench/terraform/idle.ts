@@ -1,17 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Figure } from '../lib/figures.js';
-import type { Site } from './site.js';
+import type { TerraformBench } from './site.js';
 
-const AT_ONCE = 20;
+const CONCURRENCY = 20;
 /** Time for deferred work to finish after the last workspace is created. */
 const CALM_MS = 15_000;
 
 /** Measures the CPU that the bridge, the worker and the server spend on idle workspaces. */
-export async function measureIdle(site: Site): Promise<Figure[]> {
+export async function measureIdleWorkspaces(site: TerraformBench): Promise<Figure[]> {
   const seconds = site.bench.size('seconds');
   const names = Array.from({ length: site.bench.size('workspaces') }, (_, n) => `idle-${n}`);
   while (names.length > 0)
-    await Promise.all(names.splice(0, AT_ONCE).map((name) => site.workspace(name, 'locals {}')));
+    await Promise.all(names.splice(0, CONCURRENCY).map((name) => site.workspace(name, 'locals {}')));
   await sleep(CALM_MS);
   const before = site.cpuSeconds();
   await sleep(seconds * 1000);

@@ -1,9 +1,9 @@
 /** Observes a worker's runners and their engines from outside, through Linux's /proc. */
 import { readFileSync } from 'node:fs';
-import { memoryOf, ownCpuSecondsOf } from '../lib/processes.js';
+import { parseMemory, ownCpuSecondsOf } from '../lib/processes.js';
 
 /** When a process was first and last seen, as `performance.now()` values. */
-interface Life {
+interface Lifetime {
   from: number;
   to: number;
 }
@@ -13,7 +13,7 @@ export interface RunnerWatch {
   /** The usage of each runner, excluding its engines. */
   runners: Map<number, { cpuSeconds: number; peakMiB: number }>;
   /** Each step, such as `init`, is a process. */
-  engines: Map<number, Life>;
+  engines: Map<number, Lifetime>;
   /** The maximum number of engines that ran at the same time. */
   maxEngines(): number;
   stop(): void;
@@ -47,7 +47,7 @@ export function watchRunners(worker: number, everyMs: number): RunnerWatch {
     const alive = childrenOf(worker).filter((pid) => read(pid, 'cmdline').includes('runner.js'));
     for (const pid of alive) {
       const cpuSeconds = ownCpuSeconds(pid);
-      const { peakMiB } = memoryOf(read(pid, 'status'));
+      const { peakMiB } = parseMemory(read(pid, 'status'));
       if (peakMiB > 0) runners.set(pid, { cpuSeconds, peakMiB });
     }
     const working = alive.flatMap(childrenOf);

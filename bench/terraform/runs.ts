@@ -1,31 +1,34 @@
 /** Measures the time and CPU that Drover adds to those of the engine. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Figure, Unit } from '../lib/figures.js';
-import { usageOf } from '../lib/processes.js';
+import { readProcessUsage } from '../lib/processes.js';
 import { median, sum } from '../lib/statistics.js';
 import { watchRunners, type RunnerWatch } from './runners.js';
-import type { Site } from './site.js';
+import type { TerraformBench } from './site.js';
 
-const LOOK_MS = 10;
+const POLL_MS = 10;
 /** Work done just after a run has finished still counts toward it. */
 const TAIL_MS = 500;
 
-const THINGS = 'resource "terraform_data" "thing" { count = 3 }';
+const THREE_RESOURCES = 'resource "terraform_data" "thing" { count = 3 }';
 const lastEngineAt = ({ engines }: RunnerWatch): number =>
   Math.max(...[...engines.values()].map(({ to }) => to));
 
 /** Measures several runs, one after the other. */
-async function repeat<T>(site: Site, measure: (n: number, watch: RunnerWatch) => Promise<T>): Promise<T[]> {
+async function repeat<T>(
+  site: TerraformBench,
+  measure: (n: number, watch: RunnerWatch) => Promise<T>,
+): Promise<T[]> {
   const all: T[] = [];
   for (let n = 0; n < site.bench.size('runs'); n += 1) {
-    const watch = watchRunners(site.pids.worker, LOOK_MS);
+    const watch = watchRunners(site.pids.worker, POLL_MS);
     all.push(await measure(n, watch).finally(() => watch.stop()));
   }
   return all;
 }
 
-async function planAndApply(site: Site, name: string, watch: RunnerWatch) {
-  await site.workspace(name, THINGS);
+async function planAndApply(site: TerraformBench, name: string, watch: RunnerWatch) {
+  await site.workspace(name, THREE_RESOURCES);
   const [createdAt, cpuBefore] = [performance.now(), site.cpuSeconds()];
   await site.start(name);
   const pending = await site.reaches(name, 'apply_pending');
@@ -49,7 +52,7 @@ async function planAndApply(site: Site, name: string, watch: RunnerWatch) {
 }
 
 /** Measures runs that plan, approve and apply three resources. */
-export async function measureRuns(site: Site): Promise<Figure[]> {
+export async function measureTerraformRuns(site: TerraformBench): Promise<Figure[]> {
   const all = await repeat(site, (n, watch) => planAndApply(site, `apply-${n}`, watch));
   const figure = (name: string, key: keyof (typeof all)[number], unit: Unit): Figure => ({
     name,
@@ -66,7 +69,7 @@ export async function measureRuns(site: Site): Promise<Figure[]> {
     figure('runner memory peak', 'runnerMiB', 'MiB'),
     {
       name: 'server memory',
-      value: (await usageOf(site.pids.server))?.rssMiB ?? NaN,
+      value: (await readProcessUsage(site.pids.server))?.rssMiB ?? NaN,
       unit: 'MiB',
       better: 'lower',
     },
@@ -84,7 +87,7 @@ const SLOW_PLAN = Array.from(
 ).join('\n');
 
 /** Measures runs that are canceled while their engine is planning. */
-export async function measureCancel(site: Site): Promise<Figure[]> {
+export async function measureTerraformCancel(site: TerraformBench): Promise<Figure[]> {
   const times = await repeat(site, async (n, watch) => {
     const name = `cancel-${n}`;
     await site.workspace(name, SLOW_PLAN);

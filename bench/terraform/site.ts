@@ -1,15 +1,15 @@
 /** A namespace in which the benchmark creates and watches workspaces and runs. */
 import { TERRAFORM_API } from '../../api/terraform/annotations.js';
-import { isEnd } from '../../api/terraform/run-ends.js';
+import { isTerminalRunPhase } from '../../api/terraform/run-ends.js';
 import type { TerraformRun } from '../../api/terraform/schema/run.js';
 import type { Workspace } from '../../api/terraform/schema/workspace.js';
 import type { Bench } from '../lib/bench.js';
-import { watchObjects, type Seen } from '../lib/object-watch.js';
+import { watchObjects, type ObservedObject } from '../lib/object-watch.js';
 import { sum } from '../lib/statistics.js';
 import { ownCpuSeconds } from './runners.js';
 
 /** The state shared by the parts of the scenario. Each workspace has one run with the same name. */
-export interface Site {
+export interface TerraformBench {
   bench: Bench;
   pids: { worker: number; server: number };
   /** Creates a workspace, waits until its workflow is running, and returns its UID. */
@@ -20,13 +20,13 @@ export interface Site {
    * Waits for a phase or a stage.
    * @throws Error if the run ends without reaching it
    */
-  reaches(name: string, phaseOrStage: string): Promise<Seen<TerraformRun>>;
+  reaches(name: string, phaseOrStage: string): Promise<ObservedObject<TerraformRun>>;
   /** The CPU seconds of the bridge, the worker and the server so far, excluding runners and engines. */
   cpuSeconds(): number;
   close(): Promise<unknown>;
 }
 
-export async function openSite(bench: Bench): Promise<Site> {
+export async function openTerraformBench(bench: Bench): Promise<TerraformBench> {
   const { kube } = bench.system;
   const namespace = await bench.namespace();
   const { bridge = 0, worker = 0, server = 0 } = await bench.system.pids();
@@ -55,10 +55,10 @@ export async function openSite(bench: Bench): Promise<Site> {
         { kind: 'merge' },
       ),
     async reaches(name, wanted) {
-      const isThere = ({ status }: TerraformRun): boolean =>
+      const hasReached = ({ status }: TerraformRun): boolean =>
         status?.phase === wanted || status?.stage === wanted;
-      const seen = await runs.until(name, (run) => isThere(run) || isEnd(run.status?.phase));
-      if (!isThere(seen.object))
+      const seen = await runs.until(name, (run) => hasReached(run) || isTerminalRunPhase(run.status?.phase));
+      if (!hasReached(seen.object))
         throw new Error(`run ${name} ended before reaching ${wanted}: ${seen.object.status?.message}`);
       return seen;
     },

@@ -6,11 +6,11 @@ import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SERVER_AUDIENCE } from '../../api/terraform/run-pin.js';
-import { openDesk, type ServerDesk } from '../../client/cli/terraform/server/ask.js';
-import { createStateDesk } from '../../client/cli/terraform/state/state-desk.js';
+import { createTfServerClient, type TfServerClient } from '../../client/cli/terraform/server/ask.js';
+import { createWorkspaceStateClient } from '../../client/cli/terraform/state/state-desk.js';
 import type { Figure } from '../lib/figures.js';
 import { median } from '../lib/statistics.js';
-import type { Site } from './site.js';
+import type { TerraformBench } from './site.js';
 
 const MIB = 1024 ** 2;
 
@@ -25,8 +25,8 @@ resource "terraform_data" "witness" {
   provisioner "local-exec" { command = "sleep 2; touch -r terraform.tfstate '${mark}'" }
 }`;
 
-export async function measureStates(site: Site): Promise<Figure[]> {
-  const desk = await openAsPerson(site);
+export async function measureStates(site: TerraformBench): Promise<Figure[]> {
+  const connection = await connectAsUser(site);
   const folder = await mkdtemp(join(tmpdir(), 'drover-bench-states-'));
   const mirrored: number[] = [];
   const stored: number[] = [];
@@ -34,8 +34,8 @@ export async function measureStates(site: Site): Promise<Figure[]> {
     for (let n = 0; n < site.bench.size('runs'); n += 1) {
       const name = `state-${n}`;
       const mark = join(folder, name);
-      const states = createStateDesk(
-        desk,
+      const states = createWorkspaceStateClient(
+        connection,
         await site.workspace(name, configuration(mark), { autoApply: true }),
       );
       await site.start(name);
@@ -43,14 +43,14 @@ export async function measureStates(site: Site): Promise<Figure[]> {
       const first = (await states.versions()).findLast(({ resourceCount }) => resourceCount > 0);
       mirrored.push(Date.parse(first?.at ?? '') - (await stat(mark)).mtimeMs);
       const next = Buffer.from((await states.read()).toString().replace(/"serial": ?\d+/, '"serial": 100'));
-      await states.locked('bench', async (lock) => {
+      await states.withLock('bench', async (lock) => {
         const began = performance.now();
         await states.store(lock, next);
         stored.push(performance.now() - began);
       });
     }
   } finally {
-    await Promise.all([desk.close(), rm(folder, { recursive: true })]);
+    await Promise.all([connection.close(), rm(folder, { recursive: true })]);
   }
   return [
     { name: '1 MiB stored', value: median(stored), unit: 'ms', better: 'lower' },
@@ -58,7 +58,7 @@ export async function measureStates(site: Site): Promise<Figure[]> {
   ];
 }
 
-async function openAsPerson({ bench: { system } }: Site): Promise<ServerDesk> {
+async function connectAsUser({ bench: { system } }: TerraformBench): Promise<TfServerClient> {
   const { status } = await system.kube.raw<{ status: { token: string } }>({
     method: 'POST',
     path: '/api/v1/namespaces/drover-system/serviceaccounts/drover-person/token',
@@ -68,9 +68,9 @@ async function openAsPerson({ bench: { system } }: Site): Promise<ServerDesk> {
       spec: { audiences: [SERVER_AUDIENCE] },
     },
   });
-  return openDesk({
+  return createTfServerClient({
     url: (await system.embedded?.serverUrl()) ?? '',
     token: status.token,
-    whose: 'the benchmark',
+    identity: 'the benchmark',
   });
 }

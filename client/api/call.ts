@@ -1,7 +1,7 @@
 /** Applies the signal and the timeout of a call, and converts its errors. */
 import { errorMessage } from '../../api/core/errors.js';
 import { KubeError } from '../../kube/error.js';
-import { startTimer } from '../../kube/long-timer.js';
+import { startLongTimer } from '../../kube/long-timer.js';
 import { DroverError, type DroverErrorCode } from './errors.js';
 import type { CallOptions } from './types.js';
 
@@ -22,7 +22,7 @@ export function beginCall(what: string, { signal, timeoutMs }: CallOptions): Cal
     controller.abort(new DroverError('Aborted', `${what} was aborted`, { cause: signal?.reason }));
   const expire = (): void =>
     controller.abort(new DroverError('Timeout', `${what} timed out after ${timeoutMs} ms`));
-  const stopTimer = timeoutMs === undefined ? undefined : startTimer(timeoutMs, expire);
+  const stopTimer = timeoutMs === undefined ? undefined : startLongTimer(timeoutMs, expire);
   if (signal?.aborted === true) abort();
   else signal?.addEventListener('abort', abort);
   return {

@@ -1,6 +1,6 @@
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { CallOptions } from '../../kube/client.js';
-import { EXECUTION, type ExecutionKey } from '../shared/executions.js';
+import { EXECUTION_TYPE, type ExecutionKey } from '../shared/executions.js';
 import type { Connection } from './connect.js';
 import { DroverError } from './errors.js';
 import type { ExecutionRef } from './types.js';
@@ -29,7 +29,7 @@ export async function readExecution(
   call: CallOptions,
 ): Promise<DRPlanExecution> {
   const { namespace, name, uid } = target;
-  const found = await kube.get<DRPlanExecution>({ ...EXECUTION, namespace, name }, call);
+  const found = await kube.get<DRPlanExecution>({ ...EXECUTION_TYPE, namespace, name }, call);
   if (found === undefined || (uid !== undefined && found.metadata.uid !== uid)) throw notFound(target);
   return found;
 }

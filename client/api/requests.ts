@@ -2,13 +2,13 @@
 import { isTerminalExecution } from '../../api/core/phase.js';
 import { MAX_COMMENT, type PendingApproval } from '../../api/plan/actions/approval-answers.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
-import { executionName } from '../shared/execution-name.js';
+import { generateExecutionName } from '../shared/execution-name.js';
 import {
   buildRevertSpec,
   findRevertObstacle,
   requestCancel,
   selectApprovals,
-  sendAnswer,
+  sendApprovalAnswer,
   submitExecution,
 } from '../shared/executions.js';
 import { runCall } from './call.js';
@@ -32,7 +32,7 @@ export async function createExecution(
   options: CreateOptions = {},
 ): Promise<Execution> {
   if (!plan) throw new DroverError('Invalid', 'the name of the plan is empty; pass the name of a DRPlan');
-  const { name = executionName(plan, 'Execute'), params, mode, runMode, rerun } = options;
+  const { name = generateExecutionName(plan, 'Execute'), params, mode, runMode, rerun } = options;
   const spec: DRPlanExecutionSpec = {
     planRef: plan,
     operationType: 'Execute',
@@ -66,7 +66,7 @@ export async function cancelExecution(
 ): Promise<Execution> {
   const target = resolveRef(connection, ref);
   return runCall(`the cancel request for ${describeTarget(target)}`, options, async (call) => {
-    refuseFinished(await readExecution(connection, target, call), 'cancel');
+    assertNotFinished(await readExecution(connection, target, call), 'cancel');
     return toExecution(await requestCancel(connection.kube, target, 'cancel', call));
   });
 }
@@ -86,9 +86,14 @@ export async function answerApproval(
     );
   return runCall(`the answer to ${describeTarget(target)}`, options, async (call) => {
     const execution = await readExecution(connection, target, call);
-    refuseFinished(execution, answer);
+    assertNotFinished(execution, answer);
     const pending = chooseApproval(execution, options);
-    const { verified } = await sendAnswer(connection.kube, target, { answer, at: pending.at, comment }, call);
+    const { verified } = await sendApprovalAnswer(
+      connection.kube,
+      target,
+      { answer, at: pending.at, comment },
+      call,
+    );
     return { approval: toApproval(pending), verified };
   });
 }
@@ -104,14 +109,14 @@ export async function revertExecution(
     const obstacle = findRevertObstacle(execution);
     if (obstacle !== undefined) throw new DroverError('InvalidState', obstacle.message);
     const spec = buildRevertSpec(execution, options.force);
-    const name = options.name ?? executionName(spec.planRef, 'Revert');
+    const name = options.name ?? generateExecutionName(spec.planRef, 'Revert');
     return toExecution(
       await submitExecution(connection.kube, { namespace: target.namespace, name, spec }, call),
     );
   });
 }
 
-function refuseFinished({ metadata, status }: DRPlanExecution, verb: string): void {
+function assertNotFinished({ metadata, status }: DRPlanExecution, verb: string): void {
   if (!isTerminalExecution(status?.phase)) return;
   throw new DroverError(
     'InvalidState',

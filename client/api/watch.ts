@@ -1,4 +1,4 @@
-import { follow } from '../shared/follow.js';
+import { followExecution } from '../shared/follow.js';
 import { beginCall, toDroverError, untilAborted } from './call.js';
 import type { Connection } from './connect.js';
 import { toExecution } from './execution.js';
@@ -12,7 +12,7 @@ export async function* watchExecution(
 ): AsyncGenerator<Execution> {
   const target = resolveRef(connection, ref);
   const call = beginCall(`the watch of ${describeTarget(target)}`, options);
-  const events = follow(connection.kube, target, call.signal);
+  const events = followExecution(connection.kube, target, call.signal);
   try {
     for (;;) {
       const next = await untilAborted(call.signal, () => events.next());

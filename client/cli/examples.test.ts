@@ -5,14 +5,14 @@ import { CommanderError } from 'commander';
 import { parseAllDocuments } from 'yaml';
 import { describe, expect, it } from 'vitest';
 import type { DRPlan } from '../../api/plan/types.js';
-import { guardPassThrough } from './core/arguments.js';
-import { commandLine } from './testing/command-line.js';
-import type { CommandLine } from './testing/command-line.js';
+import { separateKubectlArguments } from './core/arguments.js';
+import { createTestCli } from './testing/command-line.js';
+import type { TestCli } from './testing/command-line.js';
 
 /** Builds a CLI that records commands instead of running them. */
-function build(): CommandLine & { performed: string[] } {
+function build(): TestCli & { performed: string[] } {
   const performed: string[] = [];
-  const line = commandLine({
+  const line = createTestCli({
     perform: (command) => {
       performed.push(command.name());
       return Promise.resolve();
@@ -22,7 +22,7 @@ function build(): CommandLine & { performed: string[] } {
 }
 
 /** Returns the help text of a command. */
-async function helpOf(path: readonly string[]): Promise<string> {
+async function readHelp(path: readonly string[]): Promise<string> {
   const { program, written } = build();
   await program.parseAsync([...path, '--help'], { from: 'user' }).catch((error: unknown) => {
     if (!(error instanceof CommanderError)) throw error;
@@ -31,7 +31,7 @@ async function helpOf(path: readonly string[]): Promise<string> {
 }
 
 /** Extracts the shell lines that call the CLI, joining continuation lines. */
-function linesOf(text: string): string[] {
+function extractCommandLines(text: string): string[] {
   return text
     .replaceAll(/\\\n\s*/g, '')
     .split('\n')
@@ -40,7 +40,7 @@ function linesOf(text: string): string[] {
 }
 
 /** Splits a line into arguments as a shell does: handles quotes, and drops comments and redirections. */
-function argumentsOf(line: string): string[] {
+function splitArguments(line: string): string[] {
   const words = [...line.matchAll(/"([^"]*)"|'([^']*)'|(\S+)/g)].map(
     ([, double, single, plain]) => double ?? single ?? plain ?? '',
   );
@@ -57,19 +57,21 @@ const shellBlocks = (page: string): string =>
     .map(([, text]) => text)
     .join('\n');
 
-const pathsBelow = (command: CommandLine['program'], path: readonly string[] = []): string[][] =>
+const listCommandPaths = (command: TestCli['program'], path: readonly string[] = []): string[][] =>
   command.commands.flatMap((below) => {
     const here = [...path, below.name()];
-    return [here, ...pathsBelow(below, here)];
+    return [here, ...listCommandPaths(below, here)];
   });
-const commandPaths = pathsBelow(build().program);
+const commandPaths = listCommandPaths(build().program);
 const examples: [string, string][] = [];
 for (const path of [[], ...commandPaths]) {
-  const [, shown = ''] = (await helpOf(path)).split('Examples:');
-  examples.push(...linesOf(shown).map((line): [string, string] => [`help of ${path.join(' ')}`, line]));
+  const [, shown = ''] = (await readHelp(path)).split('Examples:');
+  examples.push(
+    ...extractCommandLines(shown).map((line): [string, string] => [`help of ${path.join(' ')}`, line]),
+  );
 }
 for (const page of pages) {
-  examples.push(...linesOf(shellBlocks(page)).map((line): [string, string] => [page, line]));
+  examples.push(...extractCommandLines(shellBlocks(page)).map((line): [string, string] => [page, line]));
 }
 
 const switchover = parseAllDocuments(readFileSync('examples/switchover/20-plan.yaml', 'utf8'))
@@ -83,10 +85,12 @@ describe('CLI examples', () => {
 
   it.each(examples)('in %s parse as a valid command: drover %s', async (_, line) => {
     const { program, written, performed } = build();
-    const words = argumentsOf(line);
-    await program.parseAsync(guardPassThrough(program, words), { from: 'user' }).catch((error: unknown) => {
-      throw new Error(`drover ${words.join(' ')}: ${String(error)}; ${written.join('')}`);
-    });
+    const words = splitArguments(line);
+    await program
+      .parseAsync(separateKubectlArguments(program, words), { from: 'user' })
+      .catch((error: unknown) => {
+        throw new Error(`drover ${words.join(' ')}: ${String(error)}; ${written.join('')}`);
+      });
     expect(performed).toHaveLength(1);
     for (const file of words.filter((word) => word.startsWith('examples/') || word.startsWith('deploy/')))
       expect(existsSync(file), file).toBe(true);

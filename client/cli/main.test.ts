@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { main } from './main.js';
 
-async function failing(...args: string[]): Promise<{ written: string; exitCode: unknown }> {
+async function runFailingCommand(...args: string[]): Promise<{ written: string; exitCode: unknown }> {
   let written = '';
   const stream = {
     isTTY: true,
@@ -24,8 +24,8 @@ async function failing(...args: string[]): Promise<{ written: string; exitCode: 
 }
 
 it('prints an error without colors, wherever --no-color appears', async () => {
-  const coloured = await failing('get', 'pods');
-  expect(coloured).toMatchObject({
+  const colored = await runFailingCommand('get', 'pods');
+  expect(colored).toMatchObject({
     written: expect.stringContaining('\x1b[31merror:') as string,
     exitCode: 64,
   });
@@ -33,7 +33,7 @@ it('prints an error without colors, wherever --no-color appears', async () => {
     ['--no-color', 'get', 'pods'],
     ['get', 'pods', '--no-color'],
   ]) {
-    const { written } = await failing(...args);
+    const { written } = await runFailingCommand(...args);
     expect(written).toMatch(/^error: unknown kind "pods"; expected one of/);
     expect(written).not.toContain('\x1b');
   }

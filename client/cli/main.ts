@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { CommanderError } from 'commander';
 import { packageRoot } from '../../runtime/package-root.js';
-import { guardPassThrough } from './core/arguments.js';
+import { separateKubectlArguments } from './core/arguments.js';
 import { EXIT } from './core/exit-codes.js';
-import { describeFailure } from './core/failure.js';
+import { describeCliFailure } from './core/failure.js';
 import { buildProgram } from './program.js';
-import { processTerminal } from './core/terminal.js';
+import { createProcessTerminal } from './core/terminal.js';
 
 /** Runs the CLI and sets `process.exitCode`. */
 export async function main(process: NodeJS.Process): Promise<void> {
@@ -17,22 +17,22 @@ export async function main(process: NodeJS.Process): Promise<void> {
     throw error;
   });
   const program = buildProgram({
-    version: versionOf(packageRoot()),
+    version: readPackageVersion(packageRoot()),
     environment: { env: process.env, asKubectlPlugin },
-    terminal: (options) => processTerminal(process, options),
+    terminal: (options) => createProcessTerminal(process, options),
     exit: (code) => {
       process.exitCode = code;
     },
   });
   try {
-    await program.parseAsync(guardPassThrough(program, process.argv.slice(2)), { from: 'user' });
+    await program.parseAsync(separateKubectlArguments(program, process.argv.slice(2)), { from: 'user' });
   } catch (error) {
     if (error instanceof CommanderError) {
       process.exitCode = error.exitCode === 0 ? EXIT.ok : EXIT.usage;
       return;
     }
-    const { note, noteStyle } = processTerminal(process, program.opts<{ color?: boolean }>());
-    const failure = describeFailure(error, {
+    const { note, noteStyle } = createProcessTerminal(process, program.opts<{ color?: boolean }>());
+    const failure = describeCliFailure(error, {
       program: program.name(),
       verbose: process.env['DROVER_DEBUG'] === '1',
     });
@@ -44,7 +44,7 @@ export async function main(process: NodeJS.Process): Promise<void> {
   }
 }
 
-function versionOf(root: string): string {
+function readPackageVersion(root: string): string {
   const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
   return version;
 }

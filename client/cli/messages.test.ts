@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { programName } from './core/program-name.js';
-import { commandLine } from './testing/command-line.js';
+import { createTestCli } from './testing/command-line.js';
 
 /** Not `workflows`: running workflows compare their messages with earlier ones, so a new wording can break a replay. */
 const SHIPPED_CODE = 'activities api client components crd-bridge demo kube local runtime worker'.split(' ');
@@ -42,7 +42,7 @@ describe('messages', () => {
   it('name an example by a path that works from another directory', async () => {
     const example = resolve('examples/minimal/plan.yaml');
     vi.spyOn(process, 'cwd').mockReturnValue(join(tmpdir(), 'elsewhere'));
-    const { program, written } = commandLine();
+    const { program, written } = createTestCli();
     await expect(program.parseAsync(['--help'], { from: 'user' })).rejects.toMatchObject({ exitCode: 0 });
     expect(written.join('')).toContain(example);
   });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { commandLine } from './testing/command-line.js';
+import { createTestCli } from './testing/command-line.js';
 
 function setUp(asKubectlPlugin = false) {
-  const line = commandLine({ asKubectlPlugin });
+  const line = createTestCli({ asKubectlPlugin });
   return { ...line, run: (...args: string[]) => line.program.parseAsync(args, { from: 'user' }) };
 }
 

@@ -3,7 +3,7 @@ import { GLOBAL_HUB_NAMESPACE, MIGRATION } from '../../api/migration/names.js';
 import { API_VERSION } from '../../api/core/group.js';
 import { TERRAFORM_API } from '../../api/terraform/annotations.js';
 import { DEFAULT_DATA_DIR, type ClusterEnvironment } from './core/cluster.js';
-import { addAnswer } from './plan/commands/answer.js';
+import { addApprovalCommands } from './plan/commands/answer.js';
 import { addBackup } from './plan/commands/backup.js';
 import { addCancel } from './plan/commands/cancel.js';
 import { addCheck } from './plan/commands/check.js';
@@ -19,33 +19,33 @@ import { addGet } from './plan/commands/get.js';
 import { addImport } from './plan/commands/import.js';
 import { addInit } from './plan/commands/init.js';
 import { addKubectl } from './core/commands/kubectl.js';
-import { addHubs, addMigrationPrograms } from './migration/commands/hubs.js';
-import { addMigration } from './migration/commands/migration.js';
+import { addHubsCommands, addMigrationComponentCommands } from './migration/commands/hubs.js';
+import { addMigrationCommands } from './migration/commands/migration.js';
 import { addLogs } from './plan/commands/logs.js';
-import { addPlacement } from './placement/commands/placement.js';
+import { addPlacementCommands } from './placement/commands/placement.js';
 import { addPreflight } from './plan/commands/preflight.js';
 import { addResolve } from './plan/commands/resolve.js';
 import { addRestore } from './plan/commands/restore.js';
 import { addRevert } from './plan/commands/revert.js';
 import { addRun } from './plan/commands/run.js';
-import type { Perform } from './core/commands/shared.js';
+import type { CommandRunner } from './core/commands/shared.js';
 import { addStatus } from './installation/commands/status.js';
 import { addUninstall } from './installation/commands/uninstall.js';
 import { addUp } from './installation/commands/up.js';
 import { addUpgrade } from './plan/commands/upgrade.js';
 import { addValidate } from './plan/commands/validate.js';
 import { addWatch } from './plan/commands/watch.js';
-import { addFlow } from './task-flow/commands/flow.js';
-import { addGenerate } from './task-flow/commands/generate.js';
-import { addSim } from './task-flow/commands/sim.js';
-import { createContext, type GlobalOptions } from './core/context.js';
+import { addFlowCommand } from './task-flow/commands/flow.js';
+import { addGenerateCommand } from './task-flow/commands/generate.js';
+import { addOceanbaseSimCommand } from './task-flow/commands/sim.js';
+import { createCommandContext, type GlobalOptions } from './core/context.js';
 import { EXIT_CODE_HELP } from './core/exit-codes.js';
 import { programName } from './core/program-name.js';
 import type { Terminal } from './core/terminal.js';
 import { shippedArgument } from './core/shipped-argument.js';
 
 /** The CLI's dependencies. */
-export interface ProgramParts {
+export interface CliDependencies {
   version: string;
   environment: ClusterEnvironment;
   /** Creates the terminal after the color option has been parsed. */
@@ -56,7 +56,7 @@ export interface ProgramParts {
    * Runs a command's implementation. The default builds a context from the command's options. Code that only validates
    * command lines passes a no-op.
    */
-  perform?: Perform;
+  perform?: CommandRunner;
 }
 
 /** Arguments with these names are completed with object names. */
@@ -70,16 +70,16 @@ const NAMED_KINDS = {
 };
 
 /** Builds the root command with all subcommands. */
-export function buildProgram(parts: ProgramParts): Command {
+export function buildProgram(parts: CliDependencies): Command {
   const { environment } = parts;
   const name = programName(environment);
-  const carryOut: Perform = async (command, work) => {
+  const runWithContext: CommandRunner = async (command, work) => {
     const options = command.optsWithGlobals<GlobalOptions>();
     const terminal = parts.terminal({ ...(options.color !== undefined && { color: options.color }) });
-    parts.exit(await work(createContext({ terminal, environment, options })));
+    parts.exit(await work(createCommandContext({ terminal, environment, options })));
   };
 
-  const { perform = carryOut } = parts;
+  const { perform = runWithContext } = parts;
   const program = new Command(name)
     .description(
       'Durable disaster recovery for Kubernetes. Plans run as Temporal workflows and report progress in the status of their resources.',
@@ -118,7 +118,8 @@ export function buildProgram(parts: ProgramParts): Command {
   program.commandsGroup('Local environment:');
   for (const add of [addUp, addDown, addStatus, addDoctor]) add(program, perform);
   program.commandsGroup('Runs:');
-  for (const add of [addRun, addWatch, addCancel, addRevert, addResolve, addAnswer]) add(program, perform);
+  for (const add of [addRun, addWatch, addCancel, addRevert, addResolve, addApprovalCommands])
+    add(program, perform);
   program.commandsGroup('Inspection and troubleshooting:');
   for (const add of [addGet, addDescribe, addLogs, addCodec, addCheck, addKubectl]) add(program, perform);
   program.commandsGroup('Cluster management:');
@@ -126,11 +127,12 @@ export function buildProgram(parts: ProgramParts): Command {
   program.commandsGroup('Terraform:');
   for (const add of [addTf, addEngines]) add(program, perform);
   program.commandsGroup('Operators:');
-  for (const add of [addFlow, addGenerate, addSim]) add(program, perform);
+  for (const add of [addFlowCommand, addGenerateCommand, addOceanbaseSimCommand]) add(program, perform);
   program.commandsGroup('Applications with volumes:');
-  addPlacement(program, perform);
+  addPlacementCommands(program, perform);
   program.commandsGroup('Migrations:');
-  for (const add of [addMigration, addHubs, addMigrationPrograms]) add(program, perform);
+  for (const add of [addMigrationCommands, addHubsCommands, addMigrationComponentCommands])
+    add(program, perform);
   program.commandsGroup('Files:');
   for (const add of [addValidate, addPreflight, addImport]) add(program, perform);
   program.commandsGroup('Shell:');

@@ -13,19 +13,19 @@ export type StartResult =
 export type SignalResult = 'accepted' | 'notRunning';
 
 /** Runs a Temporal call with a timeout in milliseconds (default 10 s). */
-export type Call = <T>(work: () => Promise<T>, timeoutMs?: number) => Promise<T>;
+export type TemporalCall = <T>(work: () => Promise<T>, timeoutMs?: number) => Promise<T>;
 
 const CALL_TIMEOUT_MS = 10_000;
 
-export const callsOf =
-  (client: Client): Call =>
+export const createTemporalCall =
+  (client: Client): TemporalCall =>
   (work, timeoutMs = CALL_TIMEOUT_MS) =>
     client.withDeadline(Date.now() + timeoutMs, work);
 
 /** Starts a workflow. Idempotent by workflow ID: a running or closed workflow is not started again. */
-export async function startOnce(
+export async function startWorkflowOnce(
   client: Client,
-  call: Call,
+  call: TemporalCall,
   type: string,
   options: WorkflowStartOptions,
 ): Promise<StartResult> {
@@ -45,11 +45,11 @@ export async function startOnce(
 }
 
 /** Whether an error, or its cause, is a gRPC error from the Temporal server. */
-export const isServiceError = (error: unknown): boolean =>
+export const isTemporalServiceError = (error: unknown): boolean =>
   isGrpcServiceError(error) || isGrpcServiceError((error as Error).cause);
 
 /** Resolves to undefined if the workflow is not found. */
-export async function orNone<T>(work: () => Promise<T>): Promise<T | undefined> {
+export async function ignoreWorkflowNotFound<T>(work: () => Promise<T>): Promise<T | undefined> {
   try {
     return await work();
   } catch (error) {
@@ -59,8 +59,8 @@ export async function orNone<T>(work: () => Promise<T>): Promise<T | undefined> 
 }
 
 /** Sends a request and reports whether the workflow was still running to accept it. */
-export const unlessGone = async (work: () => Promise<unknown>): Promise<SignalResult> =>
-  (await orNone(async () => {
+export const sendIfRunning = async (work: () => Promise<unknown>): Promise<SignalResult> =>
+  (await ignoreWorkflowNotFound(async () => {
     await work();
     return 'accepted' as const;
   })) ?? 'notRunning';

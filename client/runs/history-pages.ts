@@ -33,7 +33,7 @@ export interface HistoryRequest {
  *
  * @throws WorkflowNotFoundError
  */
-export async function* historyPages(
+export async function* readHistoryPages(
   client: Client,
   { workflowId, runId, newestFirst = false }: HistoryRequest,
 ): AsyncGenerator<HistoryEvent[]> {

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Shape } from '../../api/core/shape.js';
 import type { DRWorkflow } from '../../api/plan/types.js';
 import { KubeError } from '../../kube/error.js';
-import { problemsByDefinitions } from './known-definitions.js';
+import { validateAgainstClusterSchemas } from './known-definitions.js';
 
 const manifest = (apiVersion: string) =>
   `{apiVersion: ${apiVersion}, kind: Thing, metadata: {name: a}, typo: 1}`;
@@ -24,7 +24,7 @@ it('validates against the CRDs that load in time, and skips those that are slow 
     if (apiVersion === 'slow/v1') return new Promise(() => undefined);
     return Promise.reject(new KubeError('forbidden', { code: 403, reason: 'Forbidden' }));
   };
-  const found = await problemsByDefinitions(workflow, { of }, 20);
+  const found = await validateAgainstClusterSchemas(workflow, { of }, 20);
   expect(found.map(({ path, reason }) => `${path} ${reason}`)).toEqual([
     'spec.actions[0].resource.manifest UnknownField',
   ]);

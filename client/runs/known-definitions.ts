@@ -1,5 +1,5 @@
-import type { Definitions, Shape } from '../../api/core/shape.js';
-import { checkDefinitions, kindsWritten } from '../../api/plan/validate/index.js';
+import type { ShapeLookup, Shape } from '../../api/core/shape.js';
+import { checkDefinitions, listWrittenKinds } from '../../api/plan/validate/index.js';
 import type { Problem } from '../../api/core/problem.js';
 import type { DRWorkflow } from '../../api/plan/types.js';
 import { KubeError } from '../../kube/error.js';
@@ -15,12 +15,12 @@ const MAX_GROUP_VERSIONS = 20;
  * @param workflow a workflow that has passed `validateWorkflow`
  * @param budgetMs schemas that take longer to read are treated as unknown
  */
-export async function problemsByDefinitions(
+export async function validateAgainstClusterSchemas(
   workflow: DRWorkflow,
   openApi: OpenApi<Map<string, Shape>>,
   budgetMs: number,
 ): Promise<Problem[]> {
-  const versions = [...new Set(kindsWritten(workflow).map(({ apiVersion }) => apiVersion))].slice(
+  const versions = [...new Set(listWrittenKinds(workflow).map(({ apiVersion }) => apiVersion))].slice(
     0,
     MAX_GROUP_VERSIONS,
   );
@@ -33,12 +33,12 @@ export async function problemsByDefinitions(
     }
   });
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise((resolve) => {
+  const timeout = new Promise((resolve) => {
     timer = setTimeout(resolve, budgetMs);
   });
-  await Promise.race([Promise.all(read), late]).finally(() => {
+  await Promise.race([Promise.all(read), timeout]).finally(() => {
     clearTimeout(timer);
   });
-  const definitions: Definitions = (apiVersion, kind) => known.get(apiVersion)?.get(kind);
+  const definitions: ShapeLookup = (apiVersion, kind) => known.get(apiVersion)?.get(kind);
   return checkDefinitions(workflow, definitions);
 }

@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import { decodeMapFromPayloads } from '@temporalio/common/internal/internal-non-workflow';
-import type { Call } from './calls.js';
-import { toMemo } from './run-description.js';
+import type { TemporalCall } from './calls.js';
+import { toRunMemo } from './run-description.js';
 import type { RunMemo } from './run-description.js';
 
 const PAGE = 200;
@@ -10,9 +10,9 @@ const PAGE = 200;
  * Lists the open workflows of a type whose ID starts with a prefix. Eventually consistent. A memo that cannot be
  * decoded, for example because another client started the workflow, is omitted so that it does not break the listing.
  */
-export async function* listOpen(
+export async function* listOpenWorkflows(
   client: Client,
-  call: Call,
+  call: TemporalCall,
   { workflowType, idPrefix }: { workflowType: string; idPrefix: string },
 ): AsyncGenerator<{ workflowId: string; memo: RunMemo | undefined }> {
   const { loadedDataConverter, namespace } = client.options;
@@ -31,8 +31,8 @@ export async function* listOpen(
     for (const { execution, memo } of page.executions) {
       const workflowId = execution?.workflowId ?? '';
       if (!workflowId.startsWith(idPrefix)) continue;
-      const opened = await decodeMapFromPayloads(loadedDataConverter, memo?.fields).catch(() => undefined);
-      yield { workflowId, memo: toMemo(opened) };
+      const decoded = await decodeMapFromPayloads(loadedDataConverter, memo?.fields).catch(() => undefined);
+      yield { workflowId, memo: toRunMemo(decoded) };
     }
     ({ nextPageToken } = page);
   } while (nextPageToken.length > 0);

@@ -4,9 +4,9 @@
  */
 import type { Client } from '@temporalio/client';
 import { LRUCache } from 'lru-cache';
-import { orNone } from './calls.js';
-import type { Call } from './calls.js';
-import { historyPages } from './history-pages.js';
+import { ignoreWorkflowNotFound } from './calls.js';
+import type { TemporalCall } from './calls.js';
+import { readHistoryPages } from './history-pages.js';
 
 /** One run of a workflow ID. */
 export interface RunRef {
@@ -15,17 +15,17 @@ export interface RunRef {
 }
 
 /** The origin of a run. Immutable. */
-export interface Origin {
+export interface WorkflowOrigin {
   /** The first run of the chain. Continue-as-new and resets do not change it. */
   firstRunId: string;
   parent?: RunRef;
 }
 
-export interface Origins {
+export interface WorkflowOrigins {
   /** Undefined if the run is not found. Results are cached. */
-  of(run: RunRef): Promise<Origin | undefined>;
+  of(run: RunRef): Promise<WorkflowOrigin | undefined>;
   /** Whether two runs of a workflow ID belong to the same chain, as a run and its reset do. */
-  areOneChain(a: RunRef, b: RunRef): Promise<boolean>;
+  areSameChain(a: RunRef, b: RunRef): Promise<boolean>;
   /** The latest child with this workflow ID that the run started, according to the run's history. */
   newestChild(
     run: { workflowId: string; runId?: string | undefined },
@@ -34,9 +34,12 @@ export interface Origins {
 }
 
 /** Each entry takes about 100 bytes. */
-const KEPT_RUNS = 20_000;
+const MAX_CACHED_RUNS = 20_000;
 
-export function originOf({ workflowExecutionInfo: info }: Described, runId: string): Origin {
+export function readWorkflowOrigin(
+  { workflowExecutionInfo: info }: Described,
+  runId: string,
+): WorkflowOrigin {
   const { workflowId, runId: parentRunId } = info?.parentExecution ?? {};
   const parent = workflowId && parentRunId ? { workflowId, runId: parentRunId } : undefined;
   return { firstRunId: info?.firstRunId || runId, ...(parent !== undefined && { parent }) };
@@ -49,29 +52,31 @@ interface Described {
   } | null;
 }
 
-export function createOrigins(client: Client, call: Call): Origins {
-  const kept = new LRUCache<string, Origin>({ max: KEPT_RUNS });
+export function createWorkflowOrigins(client: Client, call: TemporalCall): WorkflowOrigins {
+  const cache = new LRUCache<string, WorkflowOrigin>({ max: MAX_CACHED_RUNS });
 
-  async function of({ workflowId, runId }: RunRef): Promise<Origin | undefined> {
-    const known = kept.get(runId);
-    if (known !== undefined) return known;
-    const found = await orNone(() => call(() => client.workflow.getHandle(workflowId, runId).describe()));
+  async function of({ workflowId, runId }: RunRef): Promise<WorkflowOrigin | undefined> {
+    const cached = cache.get(runId);
+    if (cached !== undefined) return cached;
+    const found = await ignoreWorkflowNotFound(() =>
+      call(() => client.workflow.getHandle(workflowId, runId).describe()),
+    );
     if (found === undefined) return undefined;
-    const origin = originOf(found.raw, runId);
-    kept.set(runId, origin);
+    const origin = readWorkflowOrigin(found.raw, runId);
+    cache.set(runId, origin);
     return origin;
   }
 
   return {
     of,
-    async areOneChain(a, b) {
+    async areSameChain(a, b) {
       if (a.runId === b.runId) return true;
       const [one, other] = await Promise.all([of(a), of(b)]);
       // The earlier run may already have been deleted by retention.
       return (one?.firstRunId ?? a.runId) === (other?.firstRunId ?? b.runId);
     },
     async newestChild(run, workflowId) {
-      for await (const events of historyPages(client, { ...run, newestFirst: true })) {
+      for await (const events of readHistoryPages(client, { ...run, newestFirst: true })) {
         for (const { childWorkflowExecutionStartedEventAttributes: started } of events) {
           const { workflowId: id, runId } = started?.workflowExecution ?? {};
           if (id === workflowId && runId) return { workflowId, runId };

@@ -40,15 +40,15 @@ const FAILING_ATTEMPTS = 3;
  * Workers report only the first failure and let later attempts time out. A second attempt that has been running for
  * this long therefore counts as failed.
  */
-const SECOND_TRY_MS = 3_000;
+const SECOND_ATTEMPT_MS = 3_000;
 /**
  * UNHANDLED_COMMAND, RESET_STICKY_TASK_QUEUE, FORCE_CLOSE_COMMAND and RESET_WORKFLOW do not indicate a code problem.
  */
 const HARMLESS_CAUSES = new Set([1, 13, 17, 20]);
-const MAX_EVENTS_LOOKED_AT = 20;
+const MAX_EVENTS_READ = 20;
 
 /** Finds the oldest due task that no worker has picked up, among the workflow's own workflow and activity tasks. */
-export function waitingTask(raw: Raw): WaitingTask | undefined {
+export function findWaitingTask(raw: Raw): WaitingTask | undefined {
   const task = raw.pendingWorkflowTask ?? undefined;
   const isWaiting = task !== undefined && (task.startedTime ?? undefined) === undefined;
   const found: WaitingTask[] = [
@@ -66,10 +66,10 @@ export function waitingTask(raw: Raw): WaitingTask | undefined {
         }));
       }),
   ];
-  return oldest(found);
+  return oldestWaitingTask(found);
 }
 
-export const oldest = (tasks: readonly WaitingTask[]): WaitingTask | undefined =>
+export const oldestWaitingTask = (tasks: readonly WaitingTask[]): WaitingTask | undefined =>
   tasks.length === 0 ? undefined : tasks.reduce((a, b) => (b.since < a.since ? b : a));
 
 /** An activity in retry backoff is scheduled in the future, so it is not waiting for a worker. */
@@ -82,7 +82,7 @@ function waiting(what: WaitingTask['what'], time: { seconds?: unknown } | null |
  * Returns the error of a workflow task that keeps failing, because of nondeterminism or a bug. Makes one extra call if
  * the description shows a task with several attempts.
  */
-export async function failingTask(
+export async function findFailingTask(
   client: Client,
   workflowId: string,
   raw: Raw,
@@ -91,12 +91,13 @@ export async function failingTask(
   if (task === undefined) return undefined;
   const attempt = Number(task.attempt);
   const started = Number(task.startedTime?.seconds ?? Number.NaN) * 1000;
-  const hasFailed = attempt >= FAILING_ATTEMPTS || (attempt === 2 && Date.now() - started >= SECOND_TRY_MS);
+  const hasFailed =
+    attempt >= FAILING_ATTEMPTS || (attempt === 2 && Date.now() - started >= SECOND_ATTEMPT_MS);
   if (!hasFailed) return undefined;
   const { history } = await client.workflowService.getWorkflowExecutionHistoryReverse({
     namespace: client.options.namespace,
     execution: { workflowId },
-    maximumPageSize: MAX_EVENTS_LOOKED_AT,
+    maximumPageSize: MAX_EVENTS_READ,
   });
   const last = (history?.events ?? []).find(({ eventType }) =>
     [TASK_FAILED, TASK_TIMED_OUT].includes(Number(eventType)),
@@ -117,12 +118,12 @@ const MAX_DELAY_MS = 60_000;
 const MAX_MESSAGE = 300;
 
 /** Explains why an open workflow is stalled although workers are available. */
-export async function standstillOf(
+export async function findStallCause(
   client: Client,
   { workflowId, raw, startTime, executionTime = startTime }: WorkflowExecutionDescription,
 ): Promise<string | undefined> {
   if (executionTime.getTime() - Math.max(startTime.getTime(), Date.now()) > MAX_DELAY_MS)
     return `the start of its workflow was delayed until ${executionTime.toISOString()}`;
-  const failing = await failingTask(client, workflowId, raw);
+  const failing = await findFailingTask(client, workflowId, raw);
   return failing && `its workflow task keeps failing: ${cutText(failing.message, MAX_MESSAGE, '…')}`;
 }

@@ -1,7 +1,7 @@
 /** The processes that Temporal has seen polling a cluster's task queues in the last few minutes. */
 import type { Client } from '@temporalio/client';
 import { taskQueues } from '../../workflows/core/contract.js';
-import { callsOf } from './calls.js';
+import { createTemporalCall } from './calls.js';
 
 /** The polling processes of one build. */
 export interface Pollers {
@@ -27,7 +27,7 @@ const VERSIONED = 2;
  * @throws the Temporal client's errors if Temporal is unreachable
  */
 export async function findPollers(client: Client, cluster: string): Promise<Pollers[]> {
-  const call = callsOf(client);
+  const call = createTemporalCall(client);
   const queues = taskQueues(cluster);
   const found = await Promise.all(
     (['bridge', 'worker'] as const).map(async (program) => {

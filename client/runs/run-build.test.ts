@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { buildOf } from './run-build.js';
+import { readRunBuild } from './run-build.js';
 
 const version = { deploymentName: 'd', buildId: 'one' };
 const of = (versioningInfo: object | null, more: object = {}) =>
-  buildOf({
+  readRunBuild({
     workflowExecutionInfo: { versioningInfo, ...more },
   });
 

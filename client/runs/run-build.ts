@@ -12,17 +12,18 @@ export interface RunBuild {
 const PINNED = 1;
 
 /** Undefined if the workers report no build, or if no worker has processed a task of the workflow yet. */
-export function buildOf({
+export function readRunBuild({
   workflowExecutionInfo,
 }: WorkflowExecutionDescription['raw']): RunBuild | undefined {
   const { versioningInfo, mostRecentWorkerVersionStamp, workerDeploymentName } = workflowExecutionInfo ?? {};
-  const moved = versioningInfo?.versioningOverride ?? undefined;
+  const override = versioningInfo?.versioningOverride ?? undefined;
   const own = versioningInfo?.deploymentVersion;
   // Temporal stores the build of unversioned workers in a different field.
-  const buildId = moved?.pinned?.version?.buildId ?? own?.buildId ?? mostRecentWorkerVersionStamp?.buildId;
+  const buildId = override?.pinned?.version?.buildId ?? own?.buildId ?? mostRecentWorkerVersionStamp?.buildId;
   const deploymentName =
-    moved?.pinned?.version?.deploymentName ?? own?.deploymentName ?? workerDeploymentName;
+    override?.pinned?.version?.deploymentName ?? own?.deploymentName ?? workerDeploymentName;
   if (!buildId || !deploymentName) return undefined;
-  const isPinned = moved === undefined ? Number(versioningInfo?.behavior) === PINNED : Boolean(moved.pinned);
+  const isPinned =
+    override === undefined ? Number(versioningInfo?.behavior) === PINNED : Boolean(override.pinned);
   return { deploymentName, buildId, isPinned };
 }

@@ -1,12 +1,12 @@
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import type { SnapshotRef } from '../../workflows/plan/contract.js';
-import { orNone } from './calls.js';
-import type { Call } from './calls.js';
-import { failingTask, oldest, waitingTask } from './pending-tasks.js';
+import { ignoreWorkflowNotFound } from './calls.js';
+import type { TemporalCall } from './calls.js';
+import { findFailingTask, oldestWaitingTask, findWaitingTask } from './pending-tasks.js';
 import type { FailingTask, WaitingTask } from './pending-tasks.js';
-import { originOf } from './origin.js';
+import { readWorkflowOrigin } from './origin.js';
 import type { RunRef } from './origin.js';
-import { buildOf } from './run-build.js';
+import { readRunBuild } from './run-build.js';
 import type { RunBuild } from './run-build.js';
 
 /** The Temporal memo of a run. It identifies the run's owner without reading the history. */
@@ -44,7 +44,7 @@ export interface RunDescription {
 }
 
 /** Enough to notice a missing worker. */
-const MAX_STAGES_LOOKED_AT = 5;
+const MAX_INSPECTED_STAGES = 5;
 
 /**
  * Describes a run. Returns undefined if it is not found.
@@ -55,24 +55,24 @@ const MAX_STAGES_LOOKED_AT = 5;
  */
 export function describeRun(
   client: Client,
-  call: Call,
+  call: TemporalCall,
   workflowId: string,
   options?: { withStages?: boolean; runId?: string },
 ): Promise<RunDescription | undefined> {
-  const look = (id: string, runId?: string): Promise<WorkflowExecutionDescription> =>
+  const describe = (id: string, runId?: string): Promise<WorkflowExecutionDescription> =>
     call(() => client.workflow.getHandle(id, runId).describe());
-  return orNone(async () => {
-    const found = await look(workflowId, options?.runId);
+  return ignoreWorkflowNotFound(async () => {
+    const found = await describe(workflowId, options?.runId);
     const running = options?.withStages === true ? (found.raw.pendingChildren ?? []) : [];
-    const stages = running.slice(0, MAX_STAGES_LOOKED_AT).map(({ workflowId: id }) => id ?? '');
+    const stages = running.slice(0, MAX_INSPECTED_STAGES).map(({ workflowId: id }) => id ?? '');
     // A child that is being started is listed before its workflow exists. That does not mean that the run is missing.
-    const known = await Promise.all(stages.map((id) => orNone(() => look(id))));
+    const known = await Promise.all(stages.map((id) => ignoreWorkflowNotFound(() => describe(id))));
     const seen = [found, ...known.filter((stage) => stage !== undefined)];
-    const waits = seen.map(({ raw }) => waitingTask(raw)).filter((task) => task !== undefined);
+    const waits = seen.map(({ raw }) => findWaitingTask(raw)).filter((task) => task !== undefined);
     const failures = await Promise.all(
-      seen.map(({ workflowId: id, raw }) => call(() => failingTask(client, id, raw))),
+      seen.map(({ workflowId: id, raw }) => call(() => findFailingTask(client, id, raw))),
     );
-    return toDescription(found, { waiting: oldest(waits), failing: failures.find(Boolean) });
+    return toDescription(found, { waiting: oldestWaitingTask(waits), failing: failures.find(Boolean) });
   });
 }
 
@@ -80,12 +80,12 @@ function toDescription(
   found: WorkflowExecutionDescription,
   tasks: { waiting: WaitingTask | undefined; failing: FailingTask | undefined },
 ): RunDescription {
-  const memo = toMemo(found.memo);
-  const build = buildOf(found.raw);
+  const memo = toRunMemo(found.memo);
+  const build = readRunBuild(found.raw);
   return {
     workflowId: found.workflowId,
     runId: found.runId,
-    ...originOf(found.raw, found.runId),
+    ...readWorkflowOrigin(found.raw, found.runId),
     state: toState(found.status.name),
     startTime: found.startTime,
     ...(found.closeTime !== undefined && { closeTime: found.closeTime }),
@@ -115,5 +115,5 @@ function toState(name: WorkflowExecutionDescription['status']['name']): RunDescr
 }
 
 /** Returns undefined if the workflow has no Drover memo. */
-export const toMemo = (memo: Record<string, unknown> | undefined): RunMemo | undefined =>
+export const toRunMemo = (memo: Record<string, unknown> | undefined): RunMemo | undefined =>
   typeof memo?.uid === 'string' ? (memo as unknown as RunMemo) : undefined;

@@ -3,19 +3,25 @@ import { QueryNotRegisteredError, WorkflowNotFoundError } from '@temporalio/clie
 import type { ApprovalAnswer } from '../../api/plan/actions/approval-answers.js';
 import type { Client } from '@temporalio/client';
 import { defineSearchAttributeKey } from '@temporalio/common';
-import { listOpen } from './list-open.js';
+import { listOpenWorkflows } from './list-open.js';
 import { describeRun } from './run-description.js';
 import type { RunDescription, RunMemo } from './run-description.js';
-import { createOrigins } from './origin.js';
-import type { Origins, RunRef } from './origin.js';
-import { readInput, readInputEncoding } from './run-input.js';
+import { createWorkflowOrigins } from './origin.js';
+import type { WorkflowOrigins, RunRef } from './origin.js';
+import { readWorkflowInput, readInputEncoding } from './run-input.js';
 import { createSettlements } from './settlements.js';
 import type { Settlements } from './settlements.js';
-import { callsOf, isServiceError, orNone, startOnce, unlessGone } from './calls.js';
+import {
+  createTemporalCall,
+  isTemporalServiceError,
+  ignoreWorkflowNotFound,
+  startWorkflowOnce,
+  sendIfRunning,
+} from './calls.js';
 import type { SignalResult, StartResult } from './calls.js';
 import { findPollers } from './pollers.js';
 import type { Pollers } from './pollers.js';
-import { createStageStories } from './stage-stories.js';
+import { createStageHistoryReader } from './stage-stories.js';
 import type { StageRef } from './stage-history.js';
 import type { StageActions } from './stage-stories.js';
 import { readTemporalIdentity } from './temporal-identity.js';
@@ -36,7 +42,7 @@ import type {
   RunResult,
   StageResult,
 } from '../../workflows/plan/contract.js';
-import type { Unfinished } from '../../workflows/plan/contract-bridge.js';
+import type { UnfinishedWork } from '../../workflows/plan/contract-bridge.js';
 
 export type { Pollers } from './pollers.js';
 export type { RunBuild } from './run-build.js';
@@ -94,7 +100,7 @@ export interface Runs {
   /** Sends a user's answer to the stage that is waiting for the approval. */
   answer(workflowId: string, answer: ApprovalAnswer): Promise<SignalResult>;
   /** Sends the refresh signal, which makes a stage or its rollback check its nested executions. */
-  look(workflowId: string): Promise<SignalResult>;
+  signalRefresh(workflowId: string): Promise<SignalResult>;
   /**
    * Queries the run's progress. This needs a worker, even for a closed run. Undefined if no worker responds in time.
    *
@@ -113,12 +119,12 @@ export interface Runs {
    * Reads from the history which actions a stage or its rollback started, and the outcomes of the finished ones. This
    * is the only record of a stage that was terminated before it could report. Empty if the workflow is not found.
    */
-  told(stage: StageRef): Promise<StageActions>;
+  readStageActions(stage: StageRef): Promise<StageActions>;
   /**
    * Reads from the history which actions a stage or its rollback started but did not finish. Action bodies are omitted
    * because they are in the run's snapshot. Empty if the workflow is not found.
    */
-  unfinished(stage: StageRef): Promise<Unfinished>;
+  unfinished(stage: StageRef): Promise<UnfinishedWork>;
   /** Undefined if the run is not found. */
   input(workflowId: string, runId?: string): Promise<RunInput | undefined>;
   /** The encoding of the input, such as `json/plain` or `binary/zlib`. Undefined if the run is not found. */
@@ -127,11 +133,11 @@ export interface Runs {
   pollers(cluster: string): Promise<Pollers[]>;
   /** Settles stages that were terminated together with their run. */
   settlements: Settlements;
-  origins: Origins;
+  origins: WorkflowOrigins;
   /**
    * Identifies the connected Temporal. "Not found" is only meaningful for runs that were started in the same Temporal.
    */
-  where(): Promise<TemporalIdentity>;
+  readIdentity(): Promise<TemporalIdentity>;
   /** Lists the open runs of a workflow type whose ID starts with the prefix. Eventually consistent. */
   listOpen(of: {
     workflowType: string;
@@ -143,17 +149,17 @@ const QUERY_TIMEOUT_MS = 5_000;
 
 /** The caller owns the client's connection and closes it. */
 export function createRuns(client: Client): Runs {
-  const call = callsOf(client);
-  const stories = createStageStories(client, call);
-  const origins = createOrigins(client, call);
+  const call = createTemporalCall(client);
+  const histories = createStageHistoryReader(client, call);
+  const origins = createWorkflowOrigins(client, call);
 
   async function send(workflowId: string, signal: string, argument: unknown): Promise<SignalResult> {
-    return unlessGone(() => call(() => client.workflow.getHandle(workflowId).signal(signal, argument)));
+    return sendIfRunning(() => call(() => client.workflow.getHandle(workflowId).signal(signal, argument)));
   }
 
   return {
     start: ({ workflowId, input, memo, attributes, summary }) =>
-      startOnce(client, call, WORKFLOW_TYPES.execution, {
+      startWorkflowOnce(client, call, WORKFLOW_TYPES.execution, {
         workflowId,
         taskQueue: taskQueues(input.run.cluster).worker,
         args: [input],
@@ -171,22 +177,22 @@ export function createRuns(client: Client): Runs {
       const found = await describeRun(client, call, workflowId);
       if (found === undefined || (await isChild(origins, run, found.parent))) return found;
       const { runId } = run;
-      const own = await orNone(() => origins.newestChild({ ...run, runId }, workflowId));
+      const own = await ignoreWorkflowNotFound(() => origins.newestChild({ ...run, runId }, workflowId));
       return own && describeRun(client, call, workflowId, { runId: own.runId });
     },
     signalCancel: (workflowId, request) => send(workflowId, SIGNALS.cancel, request),
     requestCancel: (workflowId) =>
-      unlessGone(() => call(() => client.workflow.getHandle(workflowId).cancel())),
+      sendIfRunning(() => call(() => client.workflow.getHandle(workflowId).cancel())),
     terminate: (workflowId, reason) =>
-      unlessGone(() => call(() => client.workflow.getHandle(workflowId).terminate(reason))),
-    input: (workflowId, runId) => readInput<RunInput>(client, { workflowId, runId }),
+      sendIfRunning(() => call(() => client.workflow.getHandle(workflowId).terminate(reason))),
+    input: (workflowId, runId) => readWorkflowInput<RunInput>(client, { workflowId, runId }),
     inputEncoding: (workflowId) => readInputEncoding(client, { workflowId }),
     pollers: (cluster) => findPollers(client, cluster),
     settlements: createSettlements(client, call),
     resolve: (workflowId, signal, resolution) => send(workflowId, PLAN_SIGNALS[signal], resolution),
     answer: (workflowId, answer) =>
       send(stageWorkflowId(workflowId, Number(answer.at.split('/', 1)[0])), PLAN_SIGNALS.answer, answer),
-    look: (workflowId) => send(workflowId, SIGNALS.look, undefined),
+    signalRefresh: (workflowId) => send(workflowId, SIGNALS.look, undefined),
     async progress(workflowId, options) {
       try {
         return await call(
@@ -196,7 +202,7 @@ export function createRuns(client: Client): Runs {
       } catch (error) {
         if (error instanceof WorkflowNotFoundError || error instanceof QueryNotRegisteredError)
           return undefined;
-        if (isServiceError(error)) return undefined;
+        if (isTemporalServiceError(error)) return undefined;
         throw error;
       }
     },
@@ -204,18 +210,22 @@ export function createRuns(client: Client): Runs {
       client.workflow.getHandle(workflowId, runId).result() as Promise<RunResult>,
     stageResult: ({ workflowId, runId }) =>
       call(() => client.workflow.getHandle(workflowId, runId).result() as Promise<StageResult>),
-    told: (stage) => stories.actions(stage),
-    unfinished: (stage) => stories.unfinished(stage),
+    readStageActions: (stage) => histories.actions(stage),
+    unfinished: (stage) => histories.unfinished(stage),
     origins,
-    where: () =>
+    readIdentity: () =>
       call(() => readTemporalIdentity(client.connection.workflowService, client.options.namespace)),
-    listOpen: (of) => listOpen(client, call, of),
+    listOpen: (of) => listOpenWorkflows(client, call, of),
   };
 }
 
 /** Whether a workflow's parent is the given run, or the run that it was reset from. */
-async function isChild(origins: Origins, run: StageRef, parent: RunRef | undefined): Promise<boolean> {
+async function isChild(
+  origins: WorkflowOrigins,
+  run: StageRef,
+  parent: RunRef | undefined,
+): Promise<boolean> {
   if (parent?.workflowId !== run.workflowId) return false;
   const { workflowId, runId } = run;
-  return runId === undefined || origins.areOneChain(parent, { workflowId, runId });
+  return runId === undefined || origins.areSameChain(parent, { workflowId, runId });
 }

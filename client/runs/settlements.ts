@@ -4,11 +4,11 @@ import type { Client } from '@temporalio/client';
 import { taskQueues } from '../../workflows/core/contract.js';
 import { QUERIES, settlementWorkflowId, WORKFLOW_TYPES } from '../../workflows/plan/contract.js';
 import type { SettlementInput } from '../../workflows/plan/contract.js';
-import type { Settled } from '../../workflows/plan/contract-updates.js';
-import { isServiceError, startOnce } from './calls.js';
-import type { Call } from './calls.js';
-import { readInput } from './run-input.js';
-import { failingTask, waitingTask } from './pending-tasks.js';
+import type { SettledAction } from '../../workflows/plan/contract-updates.js';
+import { isTemporalServiceError, startWorkflowOnce } from './calls.js';
+import type { TemporalCall } from './calls.js';
+import { readWorkflowInput } from './run-input.js';
+import { findFailingTask, findWaitingTask } from './pending-tasks.js';
 import type { WaitingTask } from './pending-tasks.js';
 
 export type SettlementState =
@@ -27,7 +27,7 @@ export type SettlementState =
     }
   /** The settlement closed without a result, or workers cannot execute it. */
   | { kind: 'failed'; message: string }
-  | { kind: 'ended'; settled: Settled[] };
+  | { kind: 'ended'; settled: SettledAction[] };
 
 /** Starts and inspects stage settlements, identified by the stage's workflow ID. */
 export interface Settlements {
@@ -38,25 +38,25 @@ export interface Settlements {
    */
   start(input: SettlementInput, options?: { replaces?: boolean }): Promise<void>;
   /** @param verify checks that the bridge requested a settlement with this input */
-  look(
+  getState(
     stage: { cluster: string; workflowId: string },
-    vouch: (input: SettlementInput) => Promise<boolean>,
+    verify: (input: SettlementInput) => Promise<boolean>,
   ): Promise<SettlementState>;
 }
 
-const ANSWER_MS = 2_000;
+const QUERY_TIMEOUT_MS = 2_000;
 
-export function createSettlements(client: Client, call: Call): Settlements {
+export function createSettlements(client: Client, call: TemporalCall): Settlements {
   /** Undefined if no worker responds. */
-  async function ask(workflowId: string): Promise<{ waitsFor?: string } | undefined> {
+  async function queryWaitsFor(workflowId: string): Promise<{ waitsFor?: string } | undefined> {
     try {
       const waitsFor = await call(
         () => client.workflow.getHandle(workflowId).query<string | null | undefined>(QUERIES.waitsFor),
-        ANSWER_MS,
+        QUERY_TIMEOUT_MS,
       );
       return typeof waitsFor === 'string' ? { waitsFor } : {};
     } catch (error) {
-      if (isServiceError(error)) return undefined;
+      if (isTemporalServiceError(error)) return undefined;
       throw error;
     }
   }
@@ -69,7 +69,7 @@ export function createSettlements(client: Client, call: Call): Settlements {
         args: [input],
         staticSummary: 'settles the unfinished actions of a terminated stage',
       };
-      if (!replaces) await startOnce(client, call, WORKFLOW_TYPES.stageSettlement, options);
+      if (!replaces) await startWorkflowOnce(client, call, WORKFLOW_TYPES.stageSettlement, options);
       else
         await call(() =>
           client.workflow.start(WORKFLOW_TYPES.stageSettlement, {
@@ -79,7 +79,7 @@ export function createSettlements(client: Client, call: Call): Settlements {
           }),
         );
     },
-    async look(stage, vouch) {
+    async getState(stage, verify) {
       const workflowId = settlementWorkflowId(stage.workflowId);
       try {
         const { raw, runId, status, taskQueue, type } = await call(() =>
@@ -88,16 +88,18 @@ export function createSettlements(client: Client, call: Call): Settlements {
         const handle = client.workflow.getHandle(workflowId, runId);
         const isOfType =
           type === WORKFLOW_TYPES.stageSettlement && taskQueue === taskQueues(stage.cluster).worker;
-        const input = isOfType ? await readInput<SettlementInput>(client, { workflowId, runId }) : undefined;
-        if (input?.workflowId !== stage.workflowId || !(await vouch(input))) return { kind: 'foreign' };
+        const input = isOfType
+          ? await readWorkflowInput<SettlementInput>(client, { workflowId, runId })
+          : undefined;
+        if (input?.workflowId !== stage.workflowId || !(await verify(input))) return { kind: 'foreign' };
         if (status.name === 'COMPLETED')
-          return { kind: 'ended', settled: (await call(() => handle.result())) as Settled[] };
+          return { kind: 'ended', settled: (await call(() => handle.result())) as SettledAction[] };
         if (status.name !== 'RUNNING')
           return { kind: 'failed', message: `its settlement "${workflowId}" is ${status.name}` };
-        const failing = await call(() => failingTask(client, workflowId, raw));
+        const failing = await call(() => findFailingTask(client, workflowId, raw));
         if (failing !== undefined) return { kind: 'failed', message: failing.message };
-        const waiting = waitingTask(raw);
-        const answer = await ask(workflowId);
+        const waiting = findWaitingTask(raw);
+        const answer = await queryWaitsFor(workflowId);
         return {
           kind: 'open',
           isAnswered: answer !== undefined,

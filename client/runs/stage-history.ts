@@ -3,11 +3,11 @@ import type { Client } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
 import { decodeFromPayloadsAtIndex } from '@temporalio/common/internal/internal-non-workflow';
 import { ACTION_ACTIVITIES } from '../../api/plan/actions/activities.js';
-import { wholeOutputs } from '../../api/plan/undo/lean-outputs.js';
+import { expandOutputs } from '../../api/plan/undo/lean-outputs.js';
 import type { ActionOutcome, ActionTask } from '../../workflows/plan/contract-tasks.js';
-import type { NestedTask, Unfinished } from '../../workflows/plan/contract-bridge.js';
-import type { Settled } from '../../workflows/plan/contract-updates.js';
-import { historyPages } from './history-pages.js';
+import type { NestedTask, UnfinishedWork } from '../../workflows/plan/contract-bridge.js';
+import type { SettledAction } from '../../workflows/plan/contract-updates.js';
+import { readHistoryPages } from './history-pages.js';
 
 type IPayload = temporal.api.common.v1.IPayload;
 
@@ -32,13 +32,13 @@ interface Scheduled {
 }
 
 /** The actions that a stage started, and their outcomes. */
-export interface StageStory {
+export interface StageHistory {
   /** Positions of all started actions, in start order. */
   begun: { workflow: number; action: number }[];
   /** Outcomes of the actions whose activity completed. Excludes per-cluster actions, which finish as a whole. */
-  ended: Settled[];
+  ended: SettledAction[];
   /** Action bodies are omitted because they are in the run's snapshot. */
-  unfinished: Unfinished;
+  unfinished: UnfinishedWork;
 }
 
 /**
@@ -46,32 +46,32 @@ export interface StageStory {
  *
  * @throws WorkflowNotFoundError
  */
-export async function readStage(client: Client, stage: StageRef): Promise<StageStory> {
-  const begun: StageStory['begun'] = [];
+export async function readStageHistory(client: Client, stage: StageRef): Promise<StageHistory> {
+  const begun: StageHistory['begun'] = [];
   const actions = new Map<string, ActionTask | undefined>();
   const plans = new Map<string, ActionTask | undefined>();
-  const ended: Settled[] = [];
-  const room = { tasks: MAX_CHARACTERS, outcomes: MAX_CHARACTERS };
-  const fits = (what: keyof typeof room, value: unknown): boolean => {
-    room[what] -= JSON.stringify(value).length;
-    return room[what] >= 0;
+  const ended: SettledAction[] = [];
+  const budget = { tasks: MAX_CHARACTERS, outcomes: MAX_CHARACTERS };
+  const fits = (what: keyof typeof budget, value: unknown): boolean => {
+    budget[what] -= JSON.stringify(value).length;
+    return budget[what] >= 0;
   };
-  const fitting = (task: ActionTask): ActionTask | undefined => {
+  const takeIfFits = (task: ActionTask): ActionTask | undefined => {
     const lean = withoutBody(task);
     return fits('tasks', lean) ? lean : undefined;
   };
   for await (const { type, input, completed } of scheduledNewestFirst(client, stage)) {
     if (type === NESTED) {
       const { task } = input as NestedTask;
-      if (!plans.has(keyOf(task))) plans.set(keyOf(task), fitting(task));
+      if (!plans.has(keyOf(task))) plans.set(keyOf(task), takeIfFits(task));
     } else if (EFFECTS.has(type) || type === SETTLE) {
       const task = input as ActionTask;
       if (type !== SETTLE) begun.push({ workflow: task.at.workflow, action: task.at.action });
       // A later activity of the same action concerns the same effect: it is a settle or a manual retry.
       if (actions.has(keyOf(task))) continue;
-      actions.set(keyOf(task), completed === undefined ? fitting(task) : undefined);
-      if (completed === undefined || task.at.cluster !== undefined || room.outcomes < 0) continue;
-      const outcome = whole((await completed.result()) as ActionOutcome);
+      actions.set(keyOf(task), completed === undefined ? takeIfFits(task) : undefined);
+      if (completed === undefined || task.at.cluster !== undefined || budget.outcomes < 0) continue;
+      const outcome = withFullOutputs((await completed.result()) as ActionOutcome);
       const { workflow, action } = task.at;
       if (fits('outcomes', outcome)) ended.push({ workflow, action, outcome });
     }
@@ -92,10 +92,10 @@ function withoutBody({ body: _, ...task }: ActionTask): ActionTask {
   return task;
 }
 
-function whole(outcome: ActionOutcome): ActionOutcome {
+function withFullOutputs(outcome: ActionOutcome): ActionOutcome {
   if (outcome.phase === 'Skipped' || outcome.outputs === undefined) return outcome;
   const { same, outputs, ...rest } = outcome;
-  return { ...rest, outputs: wholeOutputs({ outputs, ...(same !== undefined && { same }) }) };
+  return { ...rest, outputs: expandOutputs({ outputs, ...(same !== undefined && { same }) }) };
 }
 
 /**
@@ -106,7 +106,7 @@ async function* scheduledNewestFirst(client: Client, stage: StageRef): AsyncGene
   const decode = (payloads: IPayload[] | null | undefined): Promise<unknown> =>
     decodeFromPayloadsAtIndex<unknown>(client.options.loadedDataConverter, 0, payloads);
   const completed = new Map<string, IPayload[] | null | undefined>();
-  for await (const events of historyPages(client, { ...stage, newestFirst: true })) {
+  for await (const events of readHistoryPages(client, { ...stage, newestFirst: true })) {
     for (const { eventId, activityTaskCompletedEventAttributes: done, ...event } of events) {
       if (done) completed.set(String(done.scheduledEventId), done.result?.payloads);
       const scheduled = event.activityTaskScheduledEventAttributes;

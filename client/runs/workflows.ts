@@ -2,9 +2,9 @@
 import { WorkflowNotFoundError, WorkflowUpdateFailedError, WorkflowUpdateStage } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { defineSearchAttributeKey } from '@temporalio/common';
-import { callsOf, orNone, startOnce, unlessGone } from './calls.js';
-import { standstillOf } from './pending-tasks.js';
-import { readInput } from './run-input.js';
+import { createTemporalCall, ignoreWorkflowNotFound, startWorkflowOnce, sendIfRunning } from './calls.js';
+import { findStallCause } from './pending-tasks.js';
+import { readWorkflowInput } from './run-input.js';
 import type { SignalResult, StartResult } from './calls.js';
 
 /** The Temporal memo of a workflow. It identifies the workflow's owner without reading the history. */
@@ -21,7 +21,7 @@ export interface WorkflowDescription {
   /** The first run of the chain. Continue-as-new and resets do not change it. */
   firstRunId: string;
   /** Why the workflow is stalled although it is open and has a worker. */
-  standstill?: string | undefined;
+  stallCause?: string | undefined;
   state: 'Running' | 'Completed' | 'Closed';
   type: string;
   taskQueue: string;
@@ -69,10 +69,10 @@ export interface Workflows {
 
 /** The caller owns the client's connection and closes it. */
 export function createWorkflows(client: Client): Workflows {
-  const call = callsOf(client);
+  const call = createTemporalCall(client);
   return {
     start: ({ type, workflowId, taskQueue, input, memo, summary, attributes }) =>
-      startOnce(client, call, type, {
+      startWorkflowOnce(client, call, type, {
         workflowId,
         taskQueue,
         args: [input],
@@ -86,12 +86,12 @@ export function createWorkflows(client: Client): Workflows {
         ...(summary !== undefined && { staticSummary: summary }),
       }),
     describe: (workflowId, runId) =>
-      orNone(async () => {
+      ignoreWorkflowNotFound(async () => {
         const found = await call(() => client.workflow.getHandle(workflowId, runId).describe());
         const { status, startTime, closeTime, raw, taskQueue, type } = found;
         return {
           runId: found.runId,
-          standstill: status.name === 'RUNNING' ? await call(() => standstillOf(client, found)) : undefined,
+          stallCause: status.name === 'RUNNING' ? await call(() => findStallCause(client, found)) : undefined,
           firstRunId: raw.workflowExecutionInfo?.firstRunId ?? found.runId,
           state: status.name === 'RUNNING' ? 'Running' : status.name === 'COMPLETED' ? 'Completed' : 'Closed',
           startTime,
@@ -101,7 +101,7 @@ export function createWorkflows(client: Client): Workflows {
         };
       }),
     signal: (workflowId, name, argument) =>
-      unlessGone(() => call(() => client.workflow.getHandle(workflowId).signal(name, argument))),
+      sendIfRunning(() => call(() => client.workflow.getHandle(workflowId).signal(name, argument))),
     async update(workflowId, { id, name, argument }) {
       try {
         const handle = client.workflow.getHandle(workflowId);
@@ -115,7 +115,7 @@ export function createWorkflows(client: Client): Workflows {
         return { kind: 'failed', message: error.cause?.message ?? error.message };
       }
     },
-    input: (workflowId, runId) => readInput(client, { workflowId, runId }),
+    input: (workflowId, runId) => readWorkflowInput(client, { workflowId, runId }),
     result: (workflowId) => call(() => client.workflow.getHandle(workflowId).result()),
   };
 }

@@ -1,12 +1,14 @@
-import { shorten } from '../../api/plan/naming.js';
+import { shortenDnsLabel } from '../../api/plan/naming.js';
 import { nameSuffix } from './name-suffix.js';
 
 /** Leaves space for the suffixes of Jobs and other objects that are named after the execution. */
-const MAX_HEAD = 40;
+const MAX_PREFIX_LENGTH = 40;
 
 /** Generates a readable name: `<plan>-x7k2p` or `<plan>-revert-x7k2p`. */
-export function executionName(planName: string, operation: 'Execute' | 'Revert'): string {
-  const head =
-    operation === 'Revert' ? `${shorten(planName, MAX_HEAD - 7)}-revert` : shorten(planName, MAX_HEAD);
-  return `${head}-${nameSuffix()}`;
+export function generateExecutionName(planName: string, operation: 'Execute' | 'Revert'): string {
+  const prefix =
+    operation === 'Revert'
+      ? `${shortenDnsLabel(planName, MAX_PREFIX_LENGTH - 7)}-revert`
+      : shortenDnsLabel(planName, MAX_PREFIX_LENGTH);
+  return `${prefix}-${nameSuffix()}`;
 }

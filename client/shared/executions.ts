@@ -1,6 +1,6 @@
 /** Execution requests that the CLI and `drover/client` share. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CANCEL_VALUES, type CancelAsked } from '../../api/core/cancel.js';
+import { CANCEL_VALUES, type CancelKind } from '../../api/core/cancel.js';
 import { ANNOTATIONS, API_VERSION, FIELD_MANAGER } from '../../api/core/group.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
 import { pendingApprovals, type PendingApproval } from '../../api/plan/actions/approval-answers.js';
@@ -8,7 +8,7 @@ import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.
 import type { CallOptions, KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, KubeError } from '../../kube/error.js';
 
-export const EXECUTION = { apiVersion: API_VERSION, kind: 'DRPlanExecution' } as const;
+export const EXECUTION_TYPE = { apiVersion: API_VERSION, kind: 'DRPlanExecution' } as const;
 
 export interface ExecutionKey {
   namespace: string;
@@ -28,14 +28,14 @@ export async function submitExecution(
   { namespace, name, spec }: ExecutionKey & { spec: DRPlanExecutionSpec },
   call: CallOptions = {},
 ): Promise<DRPlanExecution> {
-  const object = { ...EXECUTION, metadata: { name, namespace }, spec };
+  const object = { ...EXECUTION_TYPE, metadata: { name, namespace }, spec };
   for (let attempt = 1; ; attempt++) {
     try {
       return await kube.create<DRPlanExecution>(object, { ...call, fieldManager: FIELD_MANAGER });
     } catch (error) {
       if (isAlreadyExists(error) && attempt > 1) {
         // An earlier attempt created it, but its response was lost.
-        const present = await kube.get<DRPlanExecution>({ ...EXECUTION, namespace, name }, call);
+        const present = await kube.get<DRPlanExecution>({ ...EXECUTION_TYPE, namespace, name }, call);
         if (present !== undefined) return present;
       }
       const isLost = error instanceof KubeError && error.code === 0;
@@ -49,9 +49,9 @@ export async function submitExecution(
 export const requestCancel = (
   kube: KubeClient,
   key: ExecutionKey,
-  asked: CancelAsked,
+  cancelKind: CancelKind,
   call: CallOptions = {},
-): Promise<DRPlanExecution> => annotate(kube, key, { [ANNOTATIONS.cancel]: CANCEL_VALUES[asked] }, call);
+): Promise<DRPlanExecution> => annotate(kube, key, { [ANNOTATIONS.cancel]: CANCEL_VALUES[cancelKind] }, call);
 
 /** Returns the pending approvals, optionally filtered by stage and by action name or position. */
 export const selectApprovals = (
@@ -69,7 +69,7 @@ export const selectApprovals = (
  *
  * @returns whether the admission webhook verified the user, which it signals by removing the annotation
  */
-export async function sendAnswer(
+export async function sendApprovalAnswer(
   kube: KubeClient,
   key: ExecutionKey,
   { answer, at, comment }: { answer: 'approve' | 'reject'; at: string; comment: string },
@@ -113,7 +113,7 @@ const annotate = (
   call: CallOptions,
 ): Promise<DRPlanExecution> =>
   kube.patch<DRPlanExecution>(
-    { ...EXECUTION, namespace, name },
+    { ...EXECUTION_TYPE, namespace, name },
     { metadata: { annotations } },
     { ...call, kind: 'merge', fieldManager: FIELD_MANAGER },
   );

@@ -4,7 +4,7 @@ import { KubeConfig } from '@kubernetes/client-node';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { KubeClient } from '../../kube/client.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
-import { follow, type FollowEvent } from './follow.js';
+import { followExecution, type FollowedExecutionEvent } from './follow.js';
 
 const PATH = '/apis/dr.bkbcs.tencent.com/v1alpha1';
 const execution = (version: number, phase: string, uid = 'u1') => ({
@@ -14,7 +14,7 @@ const execution = (version: number, phase: string, uid = 'u1') => ({
 });
 
 /** One scripted response to a list or watch request. */
-type Answer = (response: ServerResponse) => void;
+type Responder = (response: ServerResponse) => void;
 
 let server: Server | undefined;
 afterEach(() => {
@@ -22,7 +22,7 @@ afterEach(() => {
   server?.close();
 });
 
-async function serve(script: { lists: Answer[]; watches: Answer[] }): Promise<KubeClient> {
+async function serve(script: { lists: Responder[]; watches: Responder[] }): Promise<KubeClient> {
   server = createServer((request, response) => {
     const url = new URL(request.url ?? '', 'http://x');
     if (url.pathname === PATH) {
@@ -50,31 +50,34 @@ async function serve(script: { lists: Answer[]; watches: Answer[] }): Promise<Ku
 }
 
 const list =
-  (version: number, ...items: object[]): Answer =>
+  (version: number, ...items: object[]): Responder =>
   (response) =>
     response.end(JSON.stringify({ metadata: { resourceVersion: String(version) }, items }));
 const watch =
-  (...events: object[]): Answer =>
+  (...events: object[]): Responder =>
   (response) =>
     response.end(events.map((event) => `${JSON.stringify(event)}\n`).join(''));
 const status =
-  (code: number, reason: string): Answer =>
+  (code: number, reason: string): Responder =>
   (response) => {
     response.statusCode = code;
     response.end(JSON.stringify({ kind: 'Status', message: reason, reason, code }));
   };
 
-async function take(kube: KubeClient, key = { namespace: 'default', name: 'web-1' }): Promise<string[]> {
-  const told: string[] = [];
+async function collectEvents(
+  kube: KubeClient,
+  key = { namespace: 'default', name: 'web-1' },
+): Promise<string[]> {
+  const events: string[] = [];
   const end = new AbortController();
-  for await (const event of follow(kube, key, end.signal)) {
-    told.push(describeEvent(event));
+  for await (const event of followExecution(kube, key, end.signal)) {
+    events.push(describeEvent(event));
     if (event.kind === 'state' && event.execution.status?.phase === 'Succeeded') break;
   }
-  return told;
+  return events;
 }
 
-const describeEvent = (event: FollowEvent): string =>
+const describeEvent = (event: FollowedExecutionEvent): string =>
   event.kind === 'state' ? (event.execution.status?.phase ?? '') : event.kind;
 
 describe('following an execution', () => {
@@ -89,7 +92,7 @@ describe('following an execution', () => {
         ),
       ],
     });
-    expect(await take(kube)).toEqual(['Pending', 'Running', 'Succeeded']);
+    expect(await collectEvents(kube)).toEqual(['Pending', 'Running', 'Succeeded']);
   });
 
   it('resumes after a watch ends, and reports an unchanged state once', async () => {
@@ -97,7 +100,7 @@ describe('following an execution', () => {
       lists: [list(5, execution(4, 'Running')), list(6, execution(4, 'Running'))],
       watches: [watch(), watch({ type: 'MODIFIED', object: execution(7, 'Succeeded') })],
     });
-    expect(await take(kube)).toEqual(['Running', 'Succeeded']);
+    expect(await collectEvents(kube)).toEqual(['Running', 'Succeeded']);
   });
 
   it('lists again when its resource version is too old, and catches up', async () => {
@@ -105,7 +108,7 @@ describe('following an execution', () => {
       lists: [list(5, execution(4, 'Running')), list(90, execution(80, 'Succeeded'))],
       watches: [watch({ type: 'ERROR', object: { code: 410, reason: 'Expired', message: 'too old' } })],
     });
-    expect(await take(kube)).toEqual(['Running', 'Succeeded']);
+    expect(await collectEvents(kube)).toEqual(['Running', 'Succeeded']);
   });
 
   it('reports an unavailable server once, and resumes when it recovers', async () => {
@@ -117,7 +120,7 @@ describe('following an execution', () => {
       ],
       watches: [],
     });
-    expect(await take(kube)).toEqual(['unreachable', 'Succeeded']);
+    expect(await collectEvents(kube)).toEqual(['unreachable', 'Succeeded']);
   });
 
   it('reports a deletion, including replacement by an execution with the same name', async () => {
@@ -125,17 +128,17 @@ describe('following an execution', () => {
       lists: [list(5, execution(4, 'Running'))],
       watches: [watch({ type: 'DELETED', object: execution(6, 'Running') })],
     });
-    expect(await take(gone)).toEqual(['Running', 'deleted']);
+    expect(await collectEvents(gone)).toEqual(['Running', 'deleted']);
     server?.close();
     const replaced = await serve({
       lists: [list(5, execution(4, 'Running')), list(9, execution(8, 'Running', 'u2'))],
       watches: [watch()],
     });
-    expect(await take(replaced)).toEqual(['Running', 'deleted']);
+    expect(await collectEvents(replaced)).toEqual(['Running', 'deleted']);
   });
 
   it('fails on errors that a retry cannot fix', async () => {
     const kube = await serve({ lists: [status(403, 'Forbidden'), status(403, 'Forbidden')], watches: [] });
-    await expect(take(kube)).rejects.toThrow('Forbidden');
+    await expect(collectEvents(kube)).rejects.toThrow('Forbidden');
   });
 });

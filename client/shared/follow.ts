@@ -6,28 +6,28 @@ import type { KubeObject } from '../../kube/object.js';
 import { listAndWatch } from '../../kube/list-and-watch.js';
 
 /** An event from watching one object. */
-export type Followed<T> =
+export type FollowedObjectEvent<T> =
   | { kind: 'state'; object: T }
   /** The object was deleted, or replaced by another with the same name. */
   | { kind: 'deleted' }
   /** The API server is not responding. The watch retries until it does. */
   | { kind: 'unreachable'; message: string };
 
-type TypeOf = Pick<KubeObject, 'apiVersion' | 'kind'>;
+type ObjectType = Pick<KubeObject, 'apiVersion' | 'kind'>;
 
 /** Initial and maximum delay before retrying after an API server failure. */
 const BACKOFF = { minMs: 250, maxMs: 5000 };
 
-export type FollowEvent =
+export type FollowedExecutionEvent =
   | { kind: 'state'; execution: DRPlanExecution }
-  | Exclude<Followed<DRPlanExecution>, { kind: 'state' }>;
+  | Exclude<FollowedObjectEvent<DRPlanExecution>, { kind: 'state' }>;
 
 /** {@link followObject} for one execution. */
-export async function* follow(
+export async function* followExecution(
   kube: KubeClient,
   key: { namespace: string; name: string; uid?: string },
   signal: AbortSignal,
-): AsyncGenerator<FollowEvent> {
+): AsyncGenerator<FollowedExecutionEvent> {
   const type = { apiVersion: API_VERSION, kind: 'DRPlanExecution' };
   for await (const event of followObject<DRPlanExecution>(kube, { ...key, type }, signal))
     yield event.kind === 'state' ? { kind: 'state', execution: event.object } : event;
@@ -41,13 +41,13 @@ export async function* follow(
  */
 export async function* followObject<T extends { metadata: { uid?: string; resourceVersion?: string } }>(
   kube: KubeClient,
-  { type, ...key }: { type: Required<TypeOf>; namespace: string; name: string; uid?: string },
+  { type, ...key }: { type: Required<ObjectType>; namespace: string; name: string; uid?: string },
   signal: AbortSignal,
-): AsyncGenerator<Followed<T>> {
+): AsyncGenerator<FollowedObjectEvent<T>> {
   const selection = { namespace: key.namespace, fieldSelector: `metadata.name=${key.name}`, signal };
   let uid = key.uid;
   let lastVersion: string | undefined;
-  let isOut = false;
+  let isUnreachable = false;
   const steps = listAndWatch({
     read: async () => {
       const { items, metadata } = await kube.list<T>(type, selection);
@@ -60,8 +60,8 @@ export async function* followObject<T extends { metadata: { uid?: string; resour
   for await (const step of steps) {
     if (step.kind === 'failed') {
       // Watches break routinely. The server counts as unreachable only if the list also fails.
-      if (step.during === 'watch' || isOut) continue;
-      isOut = true;
+      if (step.during === 'watch' || isUnreachable) continue;
+      isUnreachable = true;
       yield { kind: 'unreachable', message: (step.error as KubeError).message };
       continue;
     }
@@ -79,7 +79,7 @@ export async function* followObject<T extends { metadata: { uid?: string; resour
       yield { kind: 'deleted' };
       return;
     }
-    isOut = false;
+    isUnreachable = false;
     if (found.metadata.resourceVersion === lastVersion) continue;
     lastVersion = found.metadata.resourceVersion;
     yield { kind: 'state', object: { ...type, ...found } };

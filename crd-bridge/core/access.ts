@@ -29,13 +29,13 @@ export interface AccessAttributes {
 }
 
 /** Checks whether a user has a permission. Rejects if the check itself fails. */
-export type AskAccess = (subject: Subject, attributes: AccessAttributes) => Promise<boolean>;
+export type AccessChecker = (subject: Subject, attributes: AccessAttributes) => Promise<boolean>;
 
 /** Must be shorter than the API server's timeout for the webhook. */
 const TIMEOUT_MS = 2000;
 
 /** Results are not cached. */
-export function createAccess(kube: Pick<KubeClient, 'raw'>): AskAccess {
+export function createAccessChecker(kube: Pick<KubeClient, 'raw'>): AccessChecker {
   return async ({ user, uid, groups = [], extra }, attributes) => {
     // An empty user name would be authorized by its groups alone.
     if (user.trim() === '') return false;

@@ -8,7 +8,7 @@ import type { Refusal } from '../../api/core/refusal.js';
 import type { Sealer } from '../../api/core/seal.js';
 
 /** An object to stamp or verify, either from an admission request or as stored. */
-export interface Stamped {
+export interface StampedObject {
   metadata: {
     name?: string;
     generateName?: string;
@@ -37,16 +37,16 @@ export type Requester = Readonly<Record<string, string | undefined>>;
 
 export interface AdmissionStamps {
   /** Returns the annotation value for an admitted object. */
-  write(object: Stamped, options: { namespace: string; requester: Requester; now: Date }): string;
+  write(object: StampedObject, options: { namespace: string; requester: Requester; now: Date }): string;
   /** Verifies the stamp against the stored object. */
-  judge(object: Stamped): Promise<Admittance>;
+  verify(object: StampedObject): Promise<StampVerification>;
 }
 
 /**
  * An object is created moments after its admission. This limit allows for clock skew. An older stamp belongs to a
  * different object.
  */
-const FITS_MS = 15 * 60_000;
+const MAX_STAMP_AGE_MS = 15 * 60_000;
 
 interface Stamp {
   time: string;
@@ -56,7 +56,7 @@ interface Stamp {
 }
 
 /** The result of verifying the stamp of a stored object. */
-export type Admittance =
+export type StampVerification =
   | { kind: 'admitted' }
   /** The key is not in the keyring yet, but may appear shortly. */
   | { kind: 'unknownKey'; keyId: string }
@@ -75,11 +75,15 @@ export function createAdmissionStamps(
       const seal = sealer.seal('admission', sealedValue(of, { object, namespace, requester, time, spec }));
       return JSON.stringify({ time, spec, seal } satisfies Stamp);
     },
-    judge: (object) => judge(sealer, of, object),
+    verify: (object) => verifyStamp(sealer, of, object),
   };
 }
 
-async function judge(sealer: Pick<Sealer, 'verify'>, of: StampKind, object: Stamped): Promise<Admittance> {
+async function verifyStamp(
+  sealer: Pick<Sealer, 'verify'>,
+  of: StampKind,
+  object: StampedObject,
+): Promise<StampVerification> {
   const stamp = readStamp(of, object);
   if (stamp === undefined) return refused('it has no admission stamp');
   const { namespace = '', creationTimestamp = '', annotations = {} } = object.metadata;
@@ -104,8 +108,8 @@ async function judge(sealer: Pick<Sealer, 'verify'>, of: StampKind, object: Stam
     case 'sealed':
       break;
   }
-  const apart = Math.abs(Date.parse(creationTimestamp) - Date.parse(stamp.time));
-  if (!(apart <= FITS_MS)) {
+  const ageMs = Math.abs(Date.parse(creationTimestamp) - Date.parse(stamp.time));
+  if (!(ageMs <= MAX_STAMP_AGE_MS)) {
     return {
       kind: 'copy',
       refusal: {
@@ -121,7 +125,7 @@ async function judge(sealer: Pick<Sealer, 'verify'>, of: StampKind, object: Stam
   return { kind: 'admitted' };
 }
 
-const refused = (why: string): Admittance => ({
+const refused = (why: string): StampVerification => ({
   kind: 'refused',
   refusal: {
     reason: 'NotAdmitted',
@@ -129,7 +133,7 @@ const refused = (why: string): Admittance => ({
   },
 });
 
-function readStamp({ annotation }: StampKind, { metadata }: Stamped): Stamp | undefined {
+function readStamp({ annotation }: StampKind, { metadata }: StampedObject): Stamp | undefined {
   const value = parseJson(metadata.annotations?.[annotation] ?? '');
   if (!isObject(value)) return undefined;
   const { time, spec, seal } = value;
@@ -140,7 +144,7 @@ function readStamp({ annotation }: StampKind, { metadata }: Stamped): Stamp | un
 
 function sealedValue(
   { kind, covers }: StampKind,
-  of: { object: Stamped; namespace: string; requester: Requester; time: string; spec: string },
+  of: { object: StampedObject; namespace: string; requester: Requester; time: string; spec: string },
 ): object {
   const { name = '', generateName } = of.object.metadata;
   return {

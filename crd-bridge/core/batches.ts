@@ -17,7 +17,7 @@ interface Pending<U> {
  *
  * @returns a function that resolves once the update is written
  */
-export function createBatches<U>({
+export function createWriteBatcher<U>({
   mutex,
   write,
 }: BatchOptions<U>): (key: string, update: U) => Promise<void> {

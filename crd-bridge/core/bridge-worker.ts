@@ -4,10 +4,10 @@ import type { ActivityInterceptorsFactory, NativeConnection } from '@temporalio/
 import { packageVersion } from '../../runtime/package-version.js';
 import { taskQueues } from '../../workflows/core/contract.js';
 import { createMirrorEndpoint } from './mirror-endpoint.js';
-import { sinceScheduled } from './mirror-lag.js';
-import type { Row } from './row.js';
+import { secondsSinceScheduled } from './mirror-lag.js';
+import type { Controller } from './row.js';
 import type { Services } from './services.js';
-import { SIGN_OF_LIFE_MS, signsOfLife } from '../../runtime/signs-of-life.js';
+import { SHORT_ACTIVITY_HEARTBEAT_MS, heartbeatInterceptor } from '../../runtime/signs-of-life.js';
 
 export interface BridgeWorkerOptions extends Pick<Services, 'cluster' | 'config' | 'metrics'> {
   connection: NativeConnection;
@@ -21,7 +21,7 @@ export interface BridgeWorkerOptions extends Pick<Services, 'cluster' | 'config'
  */
 export function createBridgeWorker(
   { cluster, config, connection, interceptors, metrics, temporal }: BridgeWorkerOptions,
-  rows: readonly Row[],
+  controllers: readonly Controller[],
 ): Promise<Worker> {
   const queue = taskQueues(cluster).bridge;
   return Worker.create({
@@ -35,26 +35,26 @@ export function createBridgeWorker(
     },
     activities: {
       ...createMirrorEndpoint({
-        rows: rows.flatMap(({ mirror }) => mirror ?? []),
+        handlers: controllers.flatMap(({ mirror }) => mirror ?? []),
         onUpdate: (kind) => {
           metrics.updates.inc({ kind });
         },
         onDone: (kind, verb) => {
-          metrics.mirrorLag.observe({ kind, verb }, sinceScheduled());
+          metrics.mirrorLag.observe({ kind, verb }, secondsSinceScheduled());
         },
       }),
-      ...activitiesOf(rows),
+      ...activitiesOf(controllers),
     },
     dataConverter: temporal.dataConverter,
     maxConcurrentActivityTaskExecutions: config['mirror-concurrency'],
     shutdownGraceTime: '10s',
     shutdownForceTime: '20s',
-    maxHeartbeatThrottleInterval: SIGN_OF_LIFE_MS,
-    defaultHeartbeatThrottleInterval: SIGN_OF_LIFE_MS,
-    interceptors: { activity: [...interceptors, signsOfLife] },
+    maxHeartbeatThrottleInterval: SHORT_ACTIVITY_HEARTBEAT_MS,
+    defaultHeartbeatThrottleInterval: SHORT_ACTIVITY_HEARTBEAT_MS,
+    interceptors: { activity: [...interceptors, heartbeatInterceptor] },
   });
 }
 
 /** Activity names are unique across controllers, because each controller defines only those that its own runs call. */
-const activitiesOf = (rows: readonly Row[]): object =>
-  Object.fromEntries(rows.flatMap(({ activities = {} }) => Object.entries(activities)));
+const activitiesOf = (controllers: readonly Controller[]): object =>
+  Object.fromEntries(controllers.flatMap(({ activities = {} }) => Object.entries(activities)));

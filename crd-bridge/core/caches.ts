@@ -6,14 +6,14 @@ import type { Log } from './log.js';
 import type { CacheMetrics } from './metrics.js';
 
 /** Creates an informer cache for a kind. */
-export type CacheMaker = <T extends Cacheable>(
+export type CacheFactory = <T extends Cacheable>(
   of: Pick<InformerOptions<T>, 'apiVersion' | 'kind' | 'trim' | 'labelSelector'>,
 ) => Informer<T>;
 
 /** All informer caches of a bridge. */
 export interface Caches {
   /** Creates a cache. Caches created after `run` are not started. */
-  cache: CacheMaker;
+  cache: CacheFactory;
   /** Lists and watches for all caches until the signal aborts. Never rejects. */
   run(signal: AbortSignal): Promise<unknown>;
   whenSynced(): Promise<unknown>;
@@ -44,8 +44,8 @@ export function createCaches(options: {
         metrics.failed(kind);
         log.warn({ kind, err: error }, 'watch failed; retrying');
       },
-      onHeard: (by) => {
-        metrics.heard(kind, by);
+      onActivity: (by) => {
+        metrics.received(kind, by);
       },
       check: {
         everyMs: checkMs,

@@ -1,6 +1,6 @@
 import { errorMessage } from '../../api/core/errors.js';
-import { definitionGaps, lacksOfStatus } from '../../api/core/definition-gap.js';
-import type { DefinitionGap } from '../../api/core/definition-gap.js';
+import { diffCrds, missingStatusFields } from '../../api/core/definition-gap.js';
+import type { CrdDifference } from '../../api/core/definition-gap.js';
 import type { KindDescriptor } from '../../api/core/kind-descriptor.js';
 import type { KubeClient } from '../../kube/client.js';
 import { createOpenApi } from '../../kube/openapi.js';
@@ -10,7 +10,7 @@ import type { Log } from './log.js';
 const MAX_NAMED = 3;
 
 /** Instructions for updating the CRDs. */
-const APPLY =
+const APPLY_CRDS_HINT =
   'apply the CRDs of this release: kubectl apply --server-side --force-conflicts -f deploy/crds, in the directory of the Drover package (Helm does this unless crds.install is false)';
 
 /**
@@ -21,7 +21,7 @@ const APPLY =
  * @returns a check that resolves to the reason why nothing may start, or to undefined if no field is missing or the
  *   CRDs cannot be read
  */
-export function definitionsLook(parts: {
+export function createCrdCheck(parts: {
   kube: Pick<KubeClient, 'raw'>;
   kinds: readonly KindDescriptor[];
   log: Log;
@@ -31,43 +31,46 @@ export function definitionsLook(parts: {
   const kinds = parts.kinds.filter(({ foreign }) => foreign === undefined);
   const versionOf = ({ group, version }: KindDescriptor): string => `${group}/${version}`;
   const openApi = createOpenApi(kube, (schemas, apiVersion) =>
-    definitionGaps(
+    diffCrds(
       kinds.filter((kind) => versionOf(kind) === apiVersion),
       schemas,
     ),
   );
-  let told = '';
-  const tell = (level: 'info' | 'warn', message: string): void => {
-    if (message !== told) log[level]({}, message);
-    told = message;
+  let lastMessage = '';
+  const logIfChanged = (level: 'info' | 'warn', message: string): void => {
+    if (message !== lastMessage) log[level]({}, message);
+    lastMessage = message;
   };
 
   return async () => {
-    let gaps: DefinitionGap[];
+    let gaps: CrdDifference[];
     try {
       const read = await Promise.all([...new Set(kinds.map(versionOf))].map((one) => openApi.of(one)));
       gaps = read.flatMap((found) => found ?? []);
     } catch (error) {
-      tell('warn', `cannot check whether the CRDs match this release: ${errorMessage(error)}`);
+      logIfChanged('warn', `cannot check whether the CRDs match this release: ${errorMessage(error)}`);
       return undefined;
     }
-    const lost = named(gaps, lacksOfStatus);
+    const lost = describeGaps(gaps, missingStatusFields);
     if (lost !== '')
-      return `the installed CRDs are older than this bridge, so fields that it writes would be dropped: ${lost}; ${APPLY}; executions then start automatically`;
-    const lacking = named(gaps, ({ lacks }) => lacks);
+      return `the installed CRDs are older than this bridge, so fields that it writes would be dropped: ${lost}; ${APPLY_CRDS_HINT}; executions then start automatically`;
+    const lacking = describeGaps(gaps, ({ lacks }) => lacks);
     if (lacking !== '')
-      tell(
+      logIfChanged(
         'warn',
-        `the installed CRDs are older than this bridge, so fields that users set are dropped: ${lacking}; ${APPLY}`,
+        `the installed CRDs are older than this bridge, so fields that users set are dropped: ${lacking}; ${APPLY_CRDS_HINT}`,
       );
     else if (gaps.some(({ state }) => state === 'newer'))
-      tell('info', 'the installed CRDs are newer than this bridge, which is harmless');
+      logIfChanged('info', 'the installed CRDs are newer than this bridge, which is harmless');
     return undefined;
   };
 }
 
 /** Lists each kind with some of its missing paths. Empty if none are missing. */
-function named(gaps: readonly DefinitionGap[], pathsOf: (gap: DefinitionGap) => readonly string[]): string {
+function describeGaps(
+  gaps: readonly CrdDifference[],
+  pathsOf: (gap: CrdDifference) => readonly string[],
+): string {
   return gaps
     .flatMap((gap) => {
       const paths = pathsOf(gap);

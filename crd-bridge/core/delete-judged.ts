@@ -7,7 +7,7 @@ import type { KubeMeta } from '../../kube/object.js';
  *
  * @returns false if the object was modified, replaced or already deleted
  */
-export async function deleteJudged(
+export async function deleteIfUnchanged(
   kube: Pick<KubeClient, 'delete'>,
   type: { apiVersion: string; kind: string },
   { name, namespace, uid, resourceVersion }: Pick<KubeMeta, 'name' | 'namespace' | 'resourceVersion' | 'uid'>,

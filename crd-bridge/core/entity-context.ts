@@ -5,7 +5,7 @@ import { refOf } from './object-ref.js';
 import type { EntityKind } from './entity.js';
 import type { Services } from './services.js';
 
-export interface EntityControllerOptions<T extends Cacheable> extends Pick<
+export interface EntityReconcilerOptions<T extends Cacheable> extends Pick<
   Services,
   'cluster' | 'gate' | 'kube' | 'log' | 'temporal' | 'writer'
 > {
@@ -13,7 +13,7 @@ export interface EntityControllerOptions<T extends Cacheable> extends Pick<
   cache: Informer<T>;
   workflows: Workflows;
   /** Identifies the connected Temporal. */
-  where: Services['runs']['where'];
+  readIdentity: Services['runs']['readIdentity'];
   seal: Sealer['seal'];
   verify: Sealer['verify'];
   /** A workflow that has sent no update for this long is described in Temporal. */
@@ -25,21 +25,21 @@ export interface EntityControllerOptions<T extends Cacheable> extends Pick<
 /** In-memory state of an object between reconciles. Losing it costs an extra call but never causes a wrong step. */
 export interface EntityMemory {
   /** When to describe the workflow next. */
-  lookAt: number;
+  describeAt: number;
   /** The generation that was signaled but not yet observed. */
   signalled?: number;
   retireSent?: true;
   /** Deliveries that were already accepted. The workflow handles each only once, so resending is harmless. */
   delivered: Set<string>;
   /** Number of workflow IDs after the recorded epoch that foreign workflows have taken. */
-  passedOver?: number;
+  skippedIds?: number;
   /** Number of consecutive epochs that ended soon after they started. */
   quickEnds: number;
   failingSince?: number;
 }
 
 /** State shared by the steps of an entity reconciler. */
-export interface EntityContext<T extends Cacheable> extends EntityControllerOptions<T> {
+export interface EntityContext<T extends Cacheable> extends EntityReconcilerOptions<T> {
   now: () => number;
   memoryOf: (object: T) => EntityMemory;
   forget: (uid: string) => void;
@@ -56,7 +56,7 @@ export const generationOf = (object: Cacheable): number =>
  *
  * @returns false if the object no longer exists
  */
-export async function addFinalizer<T extends Cacheable>(
+export async function addEntityFinalizer<T extends Cacheable>(
   { cache, kind, writer }: EntityContext<T>,
   object: T,
 ): Promise<boolean> {
@@ -68,7 +68,7 @@ export async function addFinalizer<T extends Cacheable>(
   return result.kind !== 'gone';
 }
 
-export async function dropFinalizer<T extends Cacheable>(
+export async function removeEntityFinalizer<T extends Cacheable>(
   { cache, kind, writer }: EntityContext<T>,
   object: T,
 ): Promise<void> {

@@ -3,7 +3,7 @@ import type { WorkflowDescription, Workflows } from '../../client/runs/workflows
 import type { KubeClient } from '../../kube/client.js';
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import type { EntityInput } from '../../workflows/core/contract-entity.js';
-import { createEntityController } from './entity-controller.js';
+import { createEntityReconciler } from './entity-controller.js';
 import type { EpochDecision, EntityKind, RecordedEpoch } from './entity.js';
 import type { StatusWriter } from './status-writer.js';
 
@@ -28,7 +28,7 @@ function setup() {
     decision: { kind: 'start' } as EpochDecision,
     inputs: [] as EntityInput[],
     /** The input of each started workflow, by workflow id. */
-    given: {} as Record<string, unknown>,
+    startInputs: {} as Record<string, unknown>,
   };
   const kind: EntityKind<Thing> = {
     words: { one: 'thing', several: 'things' },
@@ -59,7 +59,7 @@ function setup() {
       world.inputs.push(input as EntityInput);
       const known = world.found[workflowId];
       if (known !== undefined) return Promise.resolve({ kind: 'exists' });
-      world.given[workflowId] = input;
+      world.startInputs[workflowId] = input;
       world.found[workflowId] ??= running(`first of ${workflowId}`);
       return Promise.resolve({ kind: 'started', runId: world.found[workflowId].firstRunId });
     },
@@ -72,7 +72,7 @@ function setup() {
       return Promise.resolve('accepted');
     },
     update: () => Promise.resolve({ kind: 'notRunning' }),
-    input: (workflowId) => Promise.resolve(world.given[workflowId]),
+    input: (workflowId) => Promise.resolve(world.startInputs[workflowId]),
     result: () => Promise.resolve(world.result),
   };
   const running = (firstRunId: string): WorkflowDescription => ({
@@ -101,22 +101,22 @@ function setup() {
       return Promise.resolve(store({ metadata: { ...world.live.metadata, ...fields } }));
     },
   };
-  const silent = (): void => undefined;
-  const controller = createEntityController<Thing>({
+  const noop = (): void => undefined;
+  const controller = createEntityReconciler<Thing>({
     kind,
     workflows,
     writer,
-    cache: { apiVersion: 'v1', kind: 'Thing', learn: silent } as unknown as Informer<Thing>,
+    cache: { apiVersion: 'v1', kind: 'Thing', learn: noop } as unknown as Informer<Thing>,
     kube: { get: () => Promise.resolve(world.live), now: () => world.now } as unknown as KubeClient,
     cluster: 'c',
     gate: { closed: () => undefined } as never,
     temporal: { namespace: 'default', namespaceId: 'here', searchAttributes: false },
-    where: () => Promise.resolve({ namespaceId: world.where.namespaceId }),
+    readIdentity: () => Promise.resolve({ namespaceId: world.where.namespaceId }),
     seal: () => 'seal',
     verify: () => Promise.resolve({ kind: 'sealed' }),
     silenceMs: 30_000,
-    log: { debug: silent, info: silent, warn: silent, error: silent },
-    onStart: silent,
+    log: { debug: noop, info: noop, warn: noop, error: noop },
+    onStart: noop,
     now: () => world.now,
   });
   const reconcile = async (object = world.live): Promise<{ after: number | undefined; calls: string[] }> => {
@@ -234,7 +234,7 @@ describe('a new epoch', () => {
     const [first] = world.inputs;
     if (first === undefined) throw new Error('nothing was started');
     const own = { ...first, entity: { ...first.entity, epoch: 2, workflowId: idOf(2) } };
-    world.given[idOf(2)] = change(own);
+    world.startInputs[idOf(2)] = change(own);
     world.found[idOf(2)] = { ...(world.found[idOf(1)] as WorkflowDescription), ...more };
     end(1, 'Closed', 100_000);
     expect(await reconcile()).toMatchObject({
@@ -285,14 +285,14 @@ describe('a new epoch', () => {
 });
 
 describe('a deletion', () => {
-  const beDeleted = (world: { live: Thing }): void => {
+  const markDeleted = (world: { live: Thing }): void => {
     world.live = { ...world.live, metadata: { ...world.live.metadata, deletionTimestamp: 't' } };
   };
 
   it('signals the workflow to retire and leaves removing the finalizer to it', async () => {
     const { reconcile, world } = setup();
     await reconcile();
-    beDeleted(world);
+    markDeleted(world);
     expect((await reconcile()).calls).toEqual(['signal retire']);
     expect(world.live.metadata.finalizers).toEqual([FINALIZER]);
   });
@@ -300,7 +300,7 @@ describe('a deletion', () => {
   it('removes the finalizer from an object that never had a workflow', async () => {
     const { reconcile, world } = setup();
     world.live = { ...world.live, metadata: { ...world.live.metadata, finalizers: [FINALIZER] } };
-    beDeleted(world);
+    markDeleted(world);
     expect((await reconcile()).calls).toEqual(['describe', 'finalizers ']);
   });
 
@@ -308,7 +308,7 @@ describe('a deletion', () => {
     const { reconcile, world, end } = setup();
     await reconcile();
     end(1, 'Closed', 100_000);
-    beDeleted(world);
+    markDeleted(world);
     await reconcile();
     world.now += 3_000;
     expect((await reconcile()).calls).toContain(`start ${idOf(2)}`);
@@ -318,7 +318,7 @@ describe('a deletion', () => {
   it('can be forced with an annotation when the workflow does not respond', async () => {
     const { reconcile, world } = setup();
     await reconcile();
-    beDeleted(world);
+    markDeleted(world);
     world.live.metadata.annotations = { force: 'true' };
     expect((await reconcile()).calls).toEqual(['finalizers ']);
   });

@@ -1,14 +1,14 @@
 import type { Cacheable } from '../../kube/informer.js';
 import { ENTITY_SIGNALS } from '../../workflows/core/contract-entity.js';
-import { dropFinalizer } from './entity-context.js';
-import type { EntityContext, EntityControllerOptions, EntityMemory } from './entity-context.js';
-import { createEpochs } from './entity-epochs.js';
-import type { Epochs } from './entity-epochs.js';
+import { removeEntityFinalizer } from './entity-context.js';
+import type { EntityContext, EntityReconcilerOptions, EntityMemory } from './entity-context.js';
+import { createEntityEpochs } from './entity-epochs.js';
+import type { EntityEpochs } from './entity-epochs.js';
 import { followEntity } from './entity-follow.js';
-import { troubleOf } from './trouble.js';
+import { describeReconcileError } from './trouble.js';
 
 /** Reconciles the objects of one kind with the workflows that manage them. */
-export interface EntityController<T extends Cacheable> {
+export interface EntityReconciler<T extends Cacheable> {
   /**
    * Performs the next step for an object. Level-triggered.
    *
@@ -16,14 +16,14 @@ export interface EntityController<T extends Cacheable> {
    */
   reconcile(object: T): Promise<number | undefined>;
   /** Sends the refresh signal. Returns false if the workflow has ended, in which case the object needs a reconcile. */
-  look(object: T): Promise<boolean>;
+  signalRefresh(object: T): Promise<boolean>;
   /** Called when a workflow has sent an update. */
-  heard(uid: string): void;
+  noteUpdate(uid: string): void;
   forget(uid: string): void;
 }
 
 /** A failure that clears within this time is not reported in the status. */
-const TELL_FAILURE_MS = 1_000;
+const REPORT_FAILURE_AFTER_MS = 1_000;
 
 /**
  * The order of the steps, and what a crash between two of them leaves behind:
@@ -41,9 +41,9 @@ const TELL_FAILURE_MS = 1_000;
  * Two replicas may start the same epoch. They use the same ID, so there is only one workflow. Because its cache may be
  * stale, a replica reads the object from the API server before it starts another epoch.
  */
-export function createEntityController<T extends Cacheable>(
-  options: EntityControllerOptions<T>,
-): EntityController<T> {
+export function createEntityReconciler<T extends Cacheable>(
+  options: EntityReconcilerOptions<T>,
+): EntityReconciler<T> {
   const { kind, workflows } = options;
   const now = options.now ?? Date.now;
   const memories = new Map<string, EntityMemory>();
@@ -52,7 +52,7 @@ export function createEntityController<T extends Cacheable>(
     now,
     memoryOf(object) {
       const uid = object.metadata.uid ?? '';
-      const known = memories.get(uid) ?? { lookAt: 0, quickEnds: 0, delivered: new Set<string>() };
+      const known = memories.get(uid) ?? { describeAt: 0, quickEnds: 0, delivered: new Set<string>() };
       memories.set(uid, known);
       return known;
     },
@@ -60,34 +60,34 @@ export function createEntityController<T extends Cacheable>(
       memories.delete(uid);
     },
   };
-  const epochs = createEpochs(context);
+  const epochs = createEntityEpochs(context);
   return {
     async reconcile(object) {
       const memory = context.memoryOf(object);
       try {
-        const again = await advance(context, epochs, object);
+        const requeueMs = await advance(context, epochs, object);
         delete memory.failingSince;
-        return again;
+        return requeueMs;
       } catch (error) {
         memory.failingSince ??= now();
-        if (now() - memory.failingSince >= TELL_FAILURE_MS) {
-          const { reason, message } = troubleOf(error);
+        if (now() - memory.failingSince >= REPORT_FAILURE_AFTER_MS) {
+          const { reason, message } = describeReconcileError(error);
           // If this write fails too, the original error takes precedence.
           await kind.held(object, reason, message).catch(() => undefined);
         }
         throw error;
       }
     },
-    async look(object) {
+    async signalRefresh(object) {
       const { recorded, over } = kind.view(object);
       if (recorded === undefined || over) return true;
       if ((await workflows.signal(recorded.workflowId, ENTITY_SIGNALS.look)) === 'accepted') return true;
-      context.memoryOf(object).lookAt = 0;
+      context.memoryOf(object).describeAt = 0;
       return false;
     },
-    heard(uid) {
+    noteUpdate(uid) {
       const memory = memories.get(uid);
-      if (memory !== undefined) memory.lookAt = Math.max(memory.lookAt, now() + context.silenceMs);
+      if (memory !== undefined) memory.describeAt = Math.max(memory.describeAt, now() + context.silenceMs);
     },
     forget: context.forget,
   };
@@ -95,14 +95,14 @@ export function createEntityController<T extends Cacheable>(
 
 async function advance<T extends Cacheable>(
   context: EntityContext<T>,
-  epochs: Epochs<T>,
+  epochs: EntityEpochs<T>,
   object: T,
 ): Promise<number | undefined> {
   const { forget, gate, kind } = context;
   const view = kind.view(object);
   if (view.deleting && !view.held) return undefined;
   if (view.over || (view.deleting && view.forceRelease)) {
-    if (view.held) await dropFinalizer(context, object);
+    if (view.held) await removeEntityFinalizer(context, object);
     forget(object.metadata.uid ?? '');
     return undefined;
   }
@@ -117,7 +117,7 @@ async function advance<T extends Cacheable>(
 /** The object records no epoch, but a start may have been interrupted, so check Temporal. */
 async function removeUnstarted<T extends Cacheable>(
   context: EntityContext<T>,
-  epochs: Epochs<T>,
+  epochs: EntityEpochs<T>,
   object: T,
 ): Promise<number | undefined> {
   const found = await epochs.find(object, 1);
@@ -125,6 +125,6 @@ async function removeUnstarted<T extends Cacheable>(
     await epochs.record(object, 1, found.firstRunId);
     return 0;
   }
-  await dropFinalizer(context, object);
+  await removeEntityFinalizer(context, object);
   return undefined;
 }

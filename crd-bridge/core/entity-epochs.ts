@@ -8,13 +8,13 @@ import type {
 import { sealedDesired, sealedEntity, sealedRetirement } from '../../workflows/core/sealed-entity.js';
 import { withAnnotatedEpoch } from '../../api/core/epoch-annotation.js';
 import { canonicalJson, isObject } from '../../api/core/json.js';
-import { addFinalizer, generationOf } from './entity-context.js';
+import { addEntityFinalizer, generationOf } from './entity-context.js';
 import { keyOf, refOf } from './object-ref.js';
 import type { EntityContext } from './entity-context.js';
 import type { RecordedEpoch } from './entity.js';
 
 /** Starts epochs and records which one manages an object. */
-export interface Epochs<T extends Cacheable> {
+export interface EntityEpochs<T extends Cacheable> {
   workflowId(object: T, epoch: number): string;
   /** The object's desired state, sealed for the workflow of an epoch. */
   desired(object: T, epoch: number): Desired;
@@ -37,15 +37,15 @@ export interface Epochs<T extends Cacheable> {
 }
 
 /** Delay before trying the next workflow ID when one is taken. */
-const PASS_OVER_MS = 1_000;
+const SKIP_DELAY_MS = 1_000;
 
 /**
  * Maximum length of namespace and name in a workflow ID. Temporal on SQL limits IDs to 255 characters. The UID keeps
  * IDs unique.
  */
-const MAX_PLACE = 190;
+const MAX_PATH_LENGTH = 190;
 
-export function createEpochs<T extends Cacheable>(context: EntityContext<T>): Epochs<T> {
+export function createEntityEpochs<T extends Cacheable>(context: EntityContext<T>): EntityEpochs<T> {
   const { kind, kube, log, workflows } = context;
 
   async function begin(object: T, epoch: number): Promise<number | undefined> {
@@ -53,7 +53,7 @@ export function createEpochs<T extends Cacheable>(context: EntityContext<T>): Ep
     if (decision.kind === 'wait') return decision.ms;
     if (decision.kind === 'refused') return undefined;
     const { deleting } = kind.view(object);
-    if (!deleting && !(await addFinalizer(context, object))) return undefined;
+    if (!deleting && !(await addEntityFinalizer(context, object))) return undefined;
     const entity = identityOf(context, object, epoch);
     const { namespace, name, uid, workflowId } = entity;
     const input: EntityInput = {
@@ -72,13 +72,13 @@ export function createEpochs<T extends Cacheable>(context: EntityContext<T>): Ep
     context.onStart();
     const firstRunId =
       started.kind === 'started' ? started.runId : (await find(context, object, epoch))?.firstRunId;
-    if (firstRunId === undefined) return passOver(context, object, workflowId);
+    if (firstRunId === undefined) return skipTakenId(context, object, workflowId);
     await record(context, object, epoch, firstRunId);
     const memory = context.memoryOf(object);
-    delete memory.passedOver;
+    delete memory.skippedIds;
     // An existing workflow may have been started with an earlier generation.
     if (started.kind === 'started') memory.signalled = generationOf(object);
-    memory.lookAt = context.now() + context.silenceMs;
+    memory.describeAt = context.now() + context.silenceMs;
     log.info({ object: keyOf(object), workflowId, at: kube.now() }, 'epoch started');
     return 0;
   }
@@ -89,7 +89,7 @@ export function createEpochs<T extends Cacheable>(context: EntityContext<T>): Ep
     retirement: (object) => retirementOf(context, object),
     find: (object, epoch) => find(context, object, epoch),
     record: (object, epoch, firstRunId) => record(context, object, epoch, firstRunId),
-    begin: (object, after) => begin(object, after + (context.memoryOf(object).passedOver ?? 0)),
+    begin: (object, after) => begin(object, after + (context.memoryOf(object).skippedIds ?? 0)),
   };
 }
 
@@ -98,8 +98,8 @@ function workflowIdOf(
   { metadata: { namespace = '', name, uid = '' } }: Cacheable,
   epoch: number,
 ): string {
-  const place = namespace === '' ? name : `${namespace}/${name}`;
-  return `${idPrefix}${place.slice(0, MAX_PLACE)}/${uid.slice(0, 8)}/${epoch}`;
+  const path = namespace === '' ? name : `${namespace}/${name}`;
+  return `${idPrefix}${path.slice(0, MAX_PATH_LENGTH)}/${uid.slice(0, 8)}/${epoch}`;
 }
 
 function identityOf<T extends Cacheable>(
@@ -117,9 +117,9 @@ function retirementOf<T extends Cacheable>(
   { kind, cache, cluster, seal }: EntityContext<T>,
   { metadata: { namespace = '', name, uid = '' } }: T,
 ): Retirement {
-  const said = { reason: `the ${kind.words.one} was deleted` };
+  const unsealed = { reason: `the ${kind.words.one} was deleted` };
   const entity = { cluster, kind: cache.kind, namespace, name, uid };
-  return { ...said, seal: seal('retire', sealedRetirement(entity, said)) };
+  return { ...unsealed, seal: seal('retire', sealedRetirement(entity, unsealed)) };
 }
 
 async function find<T extends Cacheable>(
@@ -137,8 +137,8 @@ async function find<T extends Cacheable>(
   // It does not matter which client started the workflow: with this input, it does what the bridge intends.
   if (!isEntityInput(input) || input.carried !== undefined) return undefined;
   const { seal: _, ...own } = identityOf(context, object, epoch);
-  const { seal, ...said } = input.entity;
-  if (canonicalJson(said) !== canonicalJson(own)) return undefined;
+  const { seal, ...unsealed } = input.entity;
+  if (canonicalJson(unsealed) !== canonicalJson(own)) return undefined;
   const checked = await verify('entity', own, seal);
   return checked.kind === 'sealed' ? { firstRunId, isOpen: state === 'Running' } : undefined;
 }
@@ -149,13 +149,13 @@ const isEntityInput = (input: unknown): input is EntityInput =>
 /**
  * Any client with access to Temporal can take the workflow ID of a future epoch. The following epoch is used instead.
  */
-async function passOver<T extends Cacheable>(
+async function skipTakenId<T extends Cacheable>(
   { kind, log, memoryOf }: EntityContext<T>,
   object: T,
   workflowId: string,
 ): Promise<number> {
   const memory = memoryOf(object);
-  memory.passedOver = (memory.passedOver ?? 0) + 1;
+  memory.skippedIds = (memory.skippedIds ?? 0) + 1;
   // The next reconcile sees the same ended epoch again, and must not count it twice.
   memory.quickEnds = Math.max(0, memory.quickEnds - 1);
   log.warn(
@@ -167,7 +167,7 @@ async function passOver<T extends Cacheable>(
     'WorkflowIdTaken',
     `workflow "${workflowId}" already exists and was not started by a bridge; check who may start workflows in this Temporal namespace`,
   );
-  return PASS_OVER_MS;
+  return SKIP_DELAY_MS;
 }
 
 function desiredOf<T extends Cacheable>(
@@ -175,8 +175,8 @@ function desiredOf<T extends Cacheable>(
   object: T,
   entity: EntityIdentity,
 ): Desired {
-  const said = { generation: generationOf(object), ...kind.desired(object) };
-  return { ...said, seal: seal('desired', sealedDesired(entity, said)) };
+  const unsealed = { generation: generationOf(object), ...kind.desired(object) };
+  return { ...unsealed, seal: seal('desired', sealedDesired(entity, unsealed)) };
 }
 
 async function record<T extends Cacheable>(
@@ -192,14 +192,14 @@ async function record<T extends Cacheable>(
     namespaceId: temporal.namespaceId,
     ...(temporal.clusterId !== undefined && { clusterId: temporal.clusterId }),
   };
-  const isNews = (current: T): boolean => (kind.view(current).recorded?.epoch ?? 0) < epoch;
+  const isNewer = (current: T): boolean => (kind.view(current).recorded?.epoch ?? 0) < epoch;
   if (kind.withEpoch === undefined) {
     await writer.metadata(cache, refOf(object), (current) =>
-      isNews(current) ? { annotations: withAnnotatedEpoch(current.metadata, recorded) } : undefined,
+      isNewer(current) ? { annotations: withAnnotatedEpoch(current.metadata, recorded) } : undefined,
     );
     return;
   }
   await writer.status(cache, refOf(object), (current) =>
-    isNews(current) ? kind.withEpoch?.(current, recorded) : undefined,
+    isNewer(current) ? kind.withEpoch?.(current, recorded) : undefined,
   );
 }

@@ -3,79 +3,80 @@ import type { WorkflowDescription } from '../../client/runs/workflows.js';
 import type { Cacheable } from '../../kube/informer.js';
 import { ENTITY_SIGNALS } from '../../workflows/core/contract-entity.js';
 import type { EntityEnd } from '../../workflows/core/contract-entity.js';
-import { dropFinalizer, generationOf, POLL_WHILE_DELETING_MS } from './entity-context.js';
+import { removeEntityFinalizer, generationOf, POLL_WHILE_DELETING_MS } from './entity-context.js';
 import { keyOf, refOf } from './object-ref.js';
 import type { EntityContext } from './entity-context.js';
-import type { Epochs } from './entity-epochs.js';
+import type { EntityEpochs } from './entity-epochs.js';
 import type { EntityView, RecordedEpoch } from './entity.js';
-import { isElsewhere } from './temporal-identity.js';
+import { isInOtherTemporal } from './temporal-identity.js';
 
 /** An epoch that ends sooner than this counts as a quick failure, which delays the next one. */
 const QUICK_MS = 60_000;
 /**
  * An idle workflow is described this many times less often. If a signal finds it closed, it is described immediately.
  */
-const IDLE_SILENCES = 20;
-const PAUSE = { firstMs: 1_000, maxMs: 300_000 };
+const IDLE_FACTOR = 20;
+const BACKOFF = { firstMs: 1_000, maxMs: 300_000 };
 
 /** @returns the requeue delay in milliseconds, if any */
 export async function followEntity<T extends Cacheable>(
   context: EntityContext<T>,
-  epochs: Epochs<T>,
+  epochs: EntityEpochs<T>,
   object: T,
   view: EntityView & { recorded: RecordedEpoch },
 ): Promise<number | undefined> {
-  const { memoryOf, now, silenceMs, temporal, where, workflows } = context;
+  const { memoryOf, now, silenceMs, temporal, readIdentity, workflows } = context;
   const { recorded } = view;
   const memory = memoryOf(object);
-  if (isElsewhere(recorded, temporal))
+  if (isInOtherTemporal(recorded, temporal))
     return view.adopt === true
       ? epochs.begin(object, recorded.epoch + 1)
-      : mismatch(context, object, recorded);
-  await tell(context, epochs, object, view);
+      : reportMismatch(context, object, recorded);
+  await signalChanges(context, epochs, object, view);
   await deliver(context, object, view);
-  const idleMs = view.isIdle === true && !view.deleting ? IDLE_SILENCES * silenceMs : 0;
-  const wait = memory.lookAt + idleMs - now();
+  const idleMs = view.isIdle === true && !view.deleting ? IDLE_FACTOR * silenceMs : 0;
+  const wait = memory.describeAt + idleMs - now();
   if (wait > 0) return view.deleting ? Math.min(wait, POLL_WHILE_DELETING_MS) : wait;
   const found = await workflows.describe(recorded.workflowId);
   // A foreign workflow with the same ID is ignored.
   const isOwn = found?.firstRunId === recorded.firstRunId;
   if (isOwn && found.state === 'Running') {
-    await tellStandstill(context, object, recorded.workflowId, found);
+    await reportStall(context, object, recorded.workflowId, found);
     // Resend any signal that the workflow has still not observed.
     delete memory.signalled;
     delete memory.retireSent;
-    memory.lookAt = now() + (view.deleting ? POLL_WHILE_DELETING_MS : silenceMs);
-    return memory.lookAt + idleMs - now();
+    memory.describeAt = now() + (view.deleting ? POLL_WHILE_DELETING_MS : silenceMs);
+    return memory.describeAt + idleMs - now();
   }
   if (isOwn && found.state === 'Completed') {
     const end = endOf(await workflows.result(recorded.workflowId));
     // A `retired` result is valid only if the object is being deleted.
     if (end !== undefined && (end.kind === 'ended' || view.deleting)) return conclude(context, object, end);
   }
-  if (found === undefined && isElsewhere(recorded, await where())) return mismatch(context, object, recorded);
-  return next(context, epochs, object, { recorded, found });
+  if (found === undefined && isInOtherTemporal(recorded, await readIdentity()))
+    return reportMismatch(context, object, recorded);
+  return startNextEpoch(context, epochs, object, { recorded, found });
 }
 
 /** A stalled workflow cannot report that itself. */
-async function tellStandstill<T extends Cacheable>(
+async function reportStall<T extends Cacheable>(
   { kind }: EntityContext<T>,
   object: T,
   workflowId: string,
-  { standstill }: WorkflowDescription,
+  { stallCause }: WorkflowDescription,
 ): Promise<void> {
-  if (standstill === undefined) return;
+  if (stallCause === undefined) return;
   await kind.held(
     object,
     'WorkflowStandsStill',
-    `${standstill}. Terminate it so that the next one takes over: temporal workflow terminate -w '${workflowId}'`,
+    `${stallCause}. Terminate it so that the next one takes over: temporal workflow terminate -w '${workflowId}'`,
   );
 }
 
 /** Signals the desired state, and any deletion, until the workflow has observed them. */
-async function tell<T extends Cacheable>(
+async function signalChanges<T extends Cacheable>(
   { kind, log, memoryOf, now, workflows }: EntityContext<T>,
-  epochs: Epochs<T>,
+  epochs: EntityEpochs<T>,
   object: T,
   view: EntityView & { recorded: RecordedEpoch },
 ): Promise<void> {
@@ -85,14 +86,14 @@ async function tell<T extends Cacheable>(
   if (view.deleting && memory.retireSent !== true) {
     const sent = await workflows.signal(workflowId, ENTITY_SIGNALS.retire, epochs.retirement(object));
     memory.retireSent = true;
-    memory.lookAt = sent === 'accepted' ? now() + POLL_WHILE_DELETING_MS : 0;
+    memory.describeAt = sent === 'accepted' ? now() + POLL_WHILE_DELETING_MS : 0;
     log.info({ object: keyOf(object), workflowId, sent }, 'retirement sent');
   }
   if (view.deleting && kind.actsWhileDeleting !== true) return;
   if ((view.observed ?? 0) >= generation || memory.signalled === generation) return;
   const sent = await workflows.signal(workflowId, ENTITY_SIGNALS.desired, epochs.desired(object, epoch));
   memory.signalled = generation;
-  if (sent === 'notRunning') memory.lookAt = 0;
+  if (sent === 'notRunning') memory.describeAt = 0;
   log.info({ object: keyOf(object), workflowId, generation, sent }, 'new spec sent');
 }
 
@@ -113,15 +114,15 @@ async function deliver<T extends Cacheable>(
 }
 
 /** Starts the next epoch after one was terminated or lost, with backoff if epochs keep ending quickly. */
-async function next<T extends Cacheable>(
+async function startNextEpoch<T extends Cacheable>(
   context: EntityContext<T>,
-  epochs: Epochs<T>,
+  epochs: EntityEpochs<T>,
   object: T,
   { recorded, found }: { recorded: RecordedEpoch; found: WorkflowDescription | undefined },
 ): Promise<number | undefined> {
   const { cache, kind, kube, log } = context;
   const { epoch, workflowId } = recorded;
-  const wait = await pauseAfter(context, object, { workflowId, found });
+  const wait = await backOff(context, object, { workflowId, found });
   if (wait !== undefined) return wait;
   const live = await kube.get<T>({
     apiVersion: cache.apiVersion,
@@ -143,7 +144,7 @@ async function next<T extends Cacheable>(
 }
 
 /** Applies exponential backoff when epochs keep ending soon after they start. */
-async function pauseAfter<T extends Cacheable>(
+async function backOff<T extends Cacheable>(
   { kind, memoryOf, now }: EntityContext<T>,
   object: T,
   { workflowId, found }: { workflowId: string; found: WorkflowDescription | undefined },
@@ -152,7 +153,7 @@ async function pauseAfter<T extends Cacheable>(
   const lasted = (found?.closeTime?.getTime() ?? now()) - (found?.startTime.getTime() ?? 0);
   memory.quickEnds = lasted < QUICK_MS ? memory.quickEnds + 1 : 0;
   if (memory.quickEnds <= 1 || found?.closeTime === undefined) return undefined;
-  const pause = Math.min(PAUSE.maxMs, PAUSE.firstMs * 2 ** Math.min(memory.quickEnds, 10));
+  const pause = Math.min(BACKOFF.maxMs, BACKOFF.firstMs * 2 ** Math.min(memory.quickEnds, 10));
   const wait = found.closeTime.getTime() + pause - now();
   if (wait <= 0) return undefined;
   memory.quickEnds -= 1;
@@ -173,12 +174,12 @@ async function conclude<T extends Cacheable>(
   const { cache, kind, log, writer } = context;
   if (end.kind === 'ended')
     await writer.status(cache, refOf(object), (current) => kind.withEnd(current, end));
-  await dropFinalizer(context, object);
+  await removeEntityFinalizer(context, object);
   log.info({ object: keyOf(object), end: end.kind }, 'entity ended');
   return undefined;
 }
 
-async function mismatch<T extends Cacheable>(
+async function reportMismatch<T extends Cacheable>(
   { kind, silenceMs }: EntityContext<T>,
   object: T,
   { workflowId, namespaceId }: RecordedEpoch,

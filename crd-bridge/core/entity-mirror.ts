@@ -4,22 +4,22 @@ import type { Sealer } from '../../api/core/seal.js';
 import type { Workflows } from '../../client/runs/workflows.js';
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import type { MirrorEnvelope } from '../../workflows/core/contract.js';
-import type { EntitySaid, RecordUpdate } from '../../workflows/core/contract-entity.js';
+import type { EntityMessage, RecordUpdate } from '../../workflows/core/contract-entity.js';
 import { sealedEntity } from '../../workflows/core/sealed-entity.js';
-import { createBatches } from './batches.js';
+import { createWriteBatcher } from './batches.js';
 import type { EntityKind } from './entity.js';
-import type { MirrorRow } from './mirror-endpoint.js';
+import type { MirrorHandler } from './mirror-endpoint.js';
 import type { Services } from './services.js';
-import { createFirstRuns } from '../../runtime/first-runs.js';
+import { createFirstRunIdResolver } from '../../runtime/first-runs.js';
 
 /** Defines how a kind merges updates into its status. */
 export interface EntityProjection<T extends Cacheable> {
   /** Merges an update into the status. Pure. Returns undefined if nothing changes. */
   merge(object: T, update: unknown): object | undefined;
   /** The position of the latest update from this source that the status reflects. */
-  mark(object: T, speaker: string): Mark | undefined;
+  mark(object: T, source: string): UpdateMark | undefined;
   /** Returns the status with that position recorded. Pure. */
-  withMark(status: object, speaker: string, mark: Mark): object;
+  withMark(status: object, source: string, mark: UpdateMark): object;
   /** Whether the workflow may write this label or annotation. */
   recordable(key: string): boolean;
   /** Throws a retryable error while writes are not allowed. */
@@ -27,11 +27,11 @@ export interface EntityProjection<T extends Cacheable> {
   /**
    * Called once an update is in the status, to emit its Events. It is called again if the activity's response is lost.
    */
-  written?(object: T, said: MirrorEnvelope): void;
+  written?(object: T, envelope: MirrorEnvelope): void;
 }
 
 /** The position of an update among the updates from one source. */
-export interface Mark {
+export interface UpdateMark {
   epoch: number;
   sequence: number;
 }
@@ -61,83 +61,87 @@ class NotRecordedError extends Error {
  */
 export function createEntityMirror<T extends Cacheable>(
   options: EntityMirrorOptions<T>,
-): Omit<MirrorRow, 'heard'> {
+): Omit<MirrorHandler, 'noteUpdate'> {
   const { cache, kind, projection, mutex, writer } = options;
-  const vouch = createEntityVouching(options);
+  const verifyCaller = createCallerVerifier(options);
   const keyOf = ({ object }: MirrorEnvelope): string => `${cache.kind} ${object.namespace}/${object.name}`;
 
   /** Drops updates from an older epoch, updates already in the status, and all updates once the entity has ended. */
-  function isOutdated(object: T, { epoch, speaker, sequence }: MirrorEnvelope): boolean {
+  function isOutdated(object: T, { epoch, speaker: source, sequence }: MirrorEnvelope): boolean {
     const { recorded, over } = kind.view(object);
     if (over || (recorded?.epoch ?? 0) > epoch) return true;
-    const mark = projection.mark(object, speaker);
+    const mark = projection.mark(object, source);
     return mark !== undefined && (mark.epoch > epoch || (mark.epoch === epoch && mark.sequence >= sequence));
   }
 
   /** Merges the updates that are not outdated into the status. */
   function project(object: T, updates: readonly MirrorEnvelope[]): object | undefined {
     let current = object;
-    for (const said of updates) {
-      if (isOutdated(current, said)) continue;
-      const { epoch, speaker, sequence, update } = said;
+    for (const envelope of updates) {
+      if (isOutdated(current, envelope)) continue;
+      const { epoch, speaker: source, sequence, update } = envelope;
       const status = projection.merge(current, update) ?? current.status ?? {};
-      current = { ...current, status: projection.withMark(status, speaker, { epoch, sequence }) };
+      current = { ...current, status: projection.withMark(status, source, { epoch, sequence }) };
     }
     return current === object ? undefined : current.status;
   }
 
-  const batch = createBatches<MirrorEnvelope>({
+  const batch = createWriteBatcher<MirrorEnvelope>({
     mutex,
     write: (updates) => writeStatus(options, updates, project),
   });
   const inOrder = async (updates: readonly MirrorEnvelope[]): Promise<void> => {
-    for (const said of updates) await batch(keyOf(said), said);
+    for (const envelope of updates) await batch(keyOf(envelope), envelope);
   };
 
   return {
     kind: cache.kind,
-    vouch: (said) => vouch(said).then(() => projection.admit?.()),
-    mirror: (said) => inOrder([...earlierOf(said), contentOf(said)]),
-    async record(said) {
-      await inOrder(earlierOf(said));
-      const { labels, annotations, status } = contentOf(said).update as RecordUpdate;
-      await mutex.run(keyOf(said), async () => {
+    verify: (envelope) => verifyCaller(envelope).then(() => projection.admit?.()),
+    mirror: (envelope) => inOrder([...earlierOf(envelope), contentOf(envelope)]),
+    async record(envelope) {
+      await inOrder(earlierOf(envelope));
+      const { labels, annotations, status } = contentOf(envelope).update as RecordUpdate;
+      await mutex.run(keyOf(envelope), async () => {
         if (labels !== undefined || annotations !== undefined) {
-          await writer.metadata(cache, said.object, (object) => {
-            if (isOutdated(object, said)) return undefined;
+          await writer.metadata(cache, envelope.object, (object) => {
+            if (isOutdated(object, envelope)) return undefined;
             const { metadata } = object;
             return {
-              ...(labels !== undefined && { labels: laid(metadata.labels, labels, projection) }),
+              ...(labels !== undefined && { labels: mergeRecordable(metadata.labels, labels, projection) }),
               ...(annotations !== undefined && {
-                annotations: laid(metadata.annotations, annotations, projection),
+                annotations: mergeRecordable(metadata.annotations, annotations, projection),
               }),
             };
           });
         }
         if (status === undefined) return;
-        await writeStatus(options, [{ ...said, update: status }], project, { confirm: true });
+        await writeStatus(options, [{ ...envelope, update: status }], project, { confirm: true });
       });
     },
-    release: (said) =>
-      mutex.run(keyOf(said), async () => {
-        await writer.metadata(cache, said.object, (object) => {
+    release: (envelope) =>
+      mutex.run(keyOf(envelope), async () => {
+        await writer.metadata(cache, envelope.object, (object) => {
           const finalizers = object.metadata.finalizers ?? [];
           const { deleting, recorded } = kind.view(object);
           // A later epoch may have taken over the object without having retired it yet.
-          if (!deleting || (recorded?.epoch ?? 0) !== said.epoch) return undefined;
+          if (!deleting || (recorded?.epoch ?? 0) !== envelope.epoch) return undefined;
           return { finalizers: finalizers.filter((name) => name !== kind.finalizer) };
         });
       }),
   };
 }
 
-const contentOf = (said: MirrorEnvelope): MirrorEnvelope => ({
-  ...said,
-  update: (said.update as EntitySaid).content,
+const contentOf = (envelope: MirrorEnvelope): MirrorEnvelope => ({
+  ...envelope,
+  update: (envelope.update as EntityMessage).content,
 });
 
-const earlierOf = (said: MirrorEnvelope): MirrorEnvelope[] =>
-  ((said.update as EntitySaid).earlier ?? []).map(({ sequence, update }) => ({ ...said, sequence, update }));
+const earlierOf = (envelope: MirrorEnvelope): MirrorEnvelope[] =>
+  ((envelope.update as EntityMessage).earlier ?? []).map(({ sequence, update }) => ({
+    ...envelope,
+    sequence,
+    update,
+  }));
 
 /** Writes the updates of one object and notifies the kind. */
 async function writeStatus<T extends Cacheable>(
@@ -149,11 +153,11 @@ async function writeStatus<T extends Cacheable>(
   const [first] = updates;
   if (first === undefined) return;
   const result = await writer.status(cache, first.object, (object) => project(object, updates), how);
-  if (result.kind !== 'gone') for (const said of updates) projection.written?.(result.object, said);
+  if (result.kind !== 'gone') for (const envelope of updates) projection.written?.(result.object, envelope);
 }
 
 /** Merges label or annotation changes. Keys that the workflow may not write are left unchanged. */
-function laid(
+function mergeRecordable(
   present: Record<string, string> | undefined,
   changes: Record<string, string | null>,
   { recordable }: Pick<EntityProjection<never>, 'recordable'>,
@@ -165,11 +169,11 @@ function laid(
   return Object.fromEntries([...kept, ...set]);
 }
 
-function createEntityVouching<T extends Cacheable>(
+function createCallerVerifier<T extends Cacheable>(
   options: Pick<EntityMirrorOptions<T>, 'cache' | 'caller' | 'kind' | 'kube' | 'verify' | 'workflows'>,
-): (said: MirrorEnvelope) => Promise<void> {
+): (envelope: MirrorEnvelope) => Promise<void> {
   const { cache, kind, workflows } = options;
-  const firstRunOf = createFirstRuns(workflows);
+  const firstRunOf = createFirstRunIdResolver(workflows);
 
   async function objectOf({ namespace, name, uid }: MirrorEnvelope['object']): Promise<T | undefined> {
     const cached = cache.get(namespace, name);
@@ -179,26 +183,26 @@ function createEntityVouching<T extends Cacheable>(
     return live?.metadata.uid === uid ? live : undefined;
   }
 
-  return async (said) => {
-    const entity = isObject(said.update) ? (said.update as Partial<EntitySaid>).entity : undefined;
-    const refuse = (why: string): never => {
-      throw ApplicationFailure.nonRetryable(`${said.kind} ${said.object.name}: ${why}`, 'NotSealed');
+  return async (envelope) => {
+    const entity = isObject(envelope.update) ? (envelope.update as Partial<EntityMessage>).entity : undefined;
+    const reject = (why: string): never => {
+      throw ApplicationFailure.nonRetryable(`${envelope.kind} ${envelope.object.name}: ${why}`, 'NotSealed');
     };
-    if (!isObject(entity)) return refuse('the update does not identify its workflow');
+    if (!isObject(entity)) return reject('the update does not identify its workflow');
     const checked = await options.verify('entity', sealedEntity(entity), entity.seal);
     if (checked.kind === 'unknownKey')
       throw ApplicationFailure.retryable(`seal key "${checked.keyId}" is not loaded yet`, 'SealKeyUnknown');
-    const { object, epoch } = said;
+    const { object, epoch } = envelope;
     const isOwn =
-      entity.kind === said.kind &&
+      entity.kind === envelope.kind &&
       entity.uid === object.uid &&
       entity.name === object.name &&
       entity.namespace === object.namespace &&
       entity.epoch === epoch;
-    if (checked.kind !== 'sealed' || !isOwn) return refuse('the seal is invalid');
-    const asking = options.caller();
-    if (asking?.workflowId !== entity.workflowId)
-      return refuse(`"${asking?.workflowId ?? ''}" is not the workflow that the seal names`);
+    if (checked.kind !== 'sealed' || !isOwn) return reject('the seal is invalid');
+    const callerRun = options.caller();
+    if (callerRun?.workflowId !== entity.workflowId)
+      return reject(`"${callerRun?.workflowId ?? ''}" is not the workflow that the seal names`);
     const found = await objectOf(object);
     // Nothing is written to a deleted object, so the caller needs no further checks.
     if (found === undefined) return;
@@ -207,8 +211,8 @@ function createEntityVouching<T extends Cacheable>(
       throw new NotRecordedError(`epoch ${epoch} of ${object.namespace}/${object.name} is not recorded yet`);
     // The caller's updates would be dropped, and its work is no longer wanted.
     if (recorded.epoch > epoch)
-      return refuse(`epoch ${epoch} has been superseded by epoch ${recorded.epoch}`);
-    if ((await firstRunOf(asking)) !== recorded.firstRunId)
-      refuse(`run ${asking.runId} does not descend from the run that the bridge started`);
+      return reject(`epoch ${epoch} has been superseded by epoch ${recorded.epoch}`);
+    if ((await firstRunOf(callerRun)) !== recorded.firstRunId)
+      reject(`run ${callerRun.runId} does not descend from the run that the bridge started`);
   };
 }

@@ -2,40 +2,46 @@ import { activityInfo } from '@temporalio/activity';
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import { ENTITY_SIGNALS } from '../../workflows/core/contract-entity.js';
 import { sealedRetirement } from '../../workflows/core/sealed-entity.js';
-import { createEntityController } from './entity-controller.js';
-import type { EntityController } from './entity-controller.js';
+import { createEntityReconciler } from './entity-controller.js';
+import type { EntityReconciler } from './entity-controller.js';
 import { createEntityMirror } from './entity-mirror.js';
 import type { EntityProjection } from './entity-mirror.js';
 import type { EntityKind } from './entity.js';
-import { orphansOf } from './orphans.js';
-import { createRowQueue } from './row-queue.js';
+import { createKindOrphanSweep } from './orphans.js';
+import { createControllerQueue } from './row-queue.js';
 import { keyOf } from './object-ref.js';
-import { objectOf, wakeOn } from './row.js';
-import type { Row, Wake } from './row.js';
+import { getCachedObject, enqueueOn } from './row.js';
+import type { Controller, WatchHandler } from './row.js';
 import type { Services } from './services.js';
 
 /** Options for a kind whose objects are each managed by a workflow for their whole lifetime. */
-export interface EntityRowOptions<T extends Cacheable> extends Pick<Row, 'activities' | 'review' | 'sweeps'> {
+export interface EntityControllerOptions<T extends Cacheable> extends Pick<
+  Controller,
+  'activities' | 'review' | 'sweeps'
+> {
   cache: Informer<T>;
   kind: EntityKind<T>;
   projection: EntityProjection<T>;
   /** Wraps each reconcile, for work that the bridge does for an object without its workflow. */
   around?: (object: T, reconcile: () => Promise<number | undefined>) => Promise<number | undefined>;
   /** Additional watches that enqueue an object. */
-  wakes?: readonly Wake[];
+  watches?: readonly WatchHandler[];
   /** Watches that send the refresh signal to an object's workflow. They cost neither a reconcile nor a worker slot. */
-  looks?: readonly Wake[];
+  refreshWatches?: readonly WatchHandler[];
 }
 
 /** Creates the controller of an entity kind, with its reconciler and orphan sweep. */
-export function entityRow<T extends Cacheable>(services: Services, options: EntityRowOptions<T>): Row {
+export function createEntityController<T extends Cacheable>(
+  services: Services,
+  options: EntityControllerOptions<T>,
+): Controller {
   const { config, runs, sealer, workflows } = services;
   const { cache, kind, review, activities, around = (_object, reconcile) => reconcile() } = options;
-  const controller = createEntityController({
+  const reconciler = createEntityReconciler({
     ...services,
     kind,
     cache,
-    where: () => runs.where(),
+    readIdentity: () => runs.readIdentity(),
     seal: sealer.seal,
     verify: sealer.verify,
     silenceMs: config.silence,
@@ -43,11 +49,11 @@ export function entityRow<T extends Cacheable>(services: Services, options: Enti
       services.metrics.starts.inc();
     },
   });
-  const looks = createLooks(services, options, controller);
-  let departures = 0;
-  const orphans = orphansOf(services, {
+  const refresher = createRefresher(services, options, reconciler);
+  let deletions = 0;
+  const orphans = createKindOrphanSweep(services, {
     cache,
-    departures: () => departures,
+    deletions: () => deletions,
     idPrefix: kind.idPrefix,
     workflowType: kind.workflowType,
     stop: (workflowId, { reason = '' }, { namespace, name, uid }) => {
@@ -56,22 +62,22 @@ export function entityRow<T extends Cacheable>(services: Services, options: Enti
       return workflows.signal(workflowId, ENTITY_SIGNALS.retire, { reason, seal });
     },
   });
-  const own = wakeOn(cache, ({ kind: change, object }) => {
+  const own = enqueueOn(cache, ({ kind: change, object }) => {
     if (change === 'set') return [keyOf(object)];
-    departures += 1;
-    controller.forget(object.metadata.uid ?? '');
+    deletions += 1;
+    reconciler.forget(object.metadata.uid ?? '');
     return [];
   });
   return {
     cache: cache,
-    work: {
+    reconciler: {
       async reconcile(key) {
-        const object = objectOf(cache, key);
-        return object === undefined ? undefined : around(object, () => controller.reconcile(object));
+        const object = getCachedObject(cache, key);
+        return object === undefined ? undefined : around(object, () => reconciler.reconcile(object));
       },
-      wakes: [own, looks, ...(options.wakes ?? [])],
-      due: () => cache.list().map(keyOf),
-      stop: () => looks.stop(),
+      watches: [own, refresher, ...(options.watches ?? [])],
+      resyncKeys: () => cache.list().map(keyOf),
+      stop: () => refresher.stop(),
     },
     mirror: {
       ...createEntityMirror({
@@ -82,8 +88,8 @@ export function entityRow<T extends Cacheable>(services: Services, options: Enti
         verify: sealer.verify,
         caller: () => activityInfo().workflowExecution,
       }),
-      heard: ({ object }) => {
-        controller.heard(object.uid);
+      noteUpdate: ({ object }) => {
+        reconciler.noteUpdate(object.uid);
       },
     },
     ...(activities !== undefined && { activities }),
@@ -93,22 +99,22 @@ export function entityRow<T extends Cacheable>(services: Services, options: Enti
 }
 
 /** Sends refresh signals. If an object's workflow has ended, the object is enqueued so that its next epoch starts. */
-function createLooks<T extends Cacheable>(
+function createRefresher<T extends Cacheable>(
   services: Services,
-  { cache, looks = [] }: EntityRowOptions<T>,
-  controller: EntityController<T>,
-): Wake & { stop: () => Promise<void> } {
-  let bringUp: ((key: string) => void) | undefined;
+  { cache, refreshWatches = [] }: EntityControllerOptions<T>,
+  reconciler: EntityReconciler<T>,
+): WatchHandler & { stop: () => Promise<void> } {
+  let enqueue: ((key: string) => void) | undefined;
   const reconcile = async (key: string): Promise<undefined> => {
-    const object = objectOf(cache, key);
-    if (object !== undefined && !(await controller.look(object))) bringUp?.(key);
+    const object = getCachedObject(cache, key);
+    if (object !== undefined && !(await reconciler.signalRefresh(object))) enqueue?.(key);
     return undefined;
   };
-  const queue = createRowQueue(`${cache.kind} looks`, { reconcile }, services);
+  const queue = createControllerQueue(`${cache.kind} looks`, { reconcile }, services);
   return {
     connect(objects) {
-      bringUp = (key) => objects.add(key);
-      for (const look of looks) look.connect(queue);
+      enqueue = (key) => objects.add(key);
+      for (const watch of refreshWatches) watch.connect(queue);
     },
     stop: () => queue.stop(),
   };

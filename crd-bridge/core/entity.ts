@@ -69,7 +69,7 @@ export interface EntityKind<T extends Cacheable> {
   prepareStart(object: T): Promise<EpochDecision>;
   /**
    * Returns the status with the current epoch recorded. Pure. Omit it if the status has no field for the epoch, which
-   * is then recorded in an annotation that `view` reads with `annotatedEpoch`.
+   * is then recorded in an annotation that `view` reads with `parseEpochAnnotation`.
    */
   withEpoch?(object: T, recorded: RecordedEpoch): object;
   /** Returns the status of an entity that has ended on its own. Pure. Undefined if the status already shows the end. */

@@ -39,7 +39,7 @@ export function createEventRecorder(options: {
   onError: (error: unknown) => void;
 }): EventRecorder {
   const pending = new Set<Promise<void>>();
-  const putOff = new Map<NodeJS.Timeout, () => void>();
+  const delayed = new Map<NodeJS.Timeout, () => void>();
 
   function track(sent: Promise<void>): void {
     pending.add(sent);
@@ -49,25 +49,25 @@ export function createEventRecorder(options: {
   return {
     record(object, note) {
       const eventTime = new Date().toISOString().replace('Z', '000Z');
-      const tellNow = (): void => {
+      const sendNow = (): void => {
         track(send(object, note, eventTime));
       };
       if (note.type === 'Warning') {
-        tellNow();
+        sendNow();
         return;
       }
       const timer = setTimeout(() => {
-        putOff.delete(timer);
-        tellNow();
+        delayed.delete(timer);
+        sendNow();
       }, NORMAL_DELAY_MS);
-      putOff.set(timer, tellNow);
+      delayed.set(timer, sendNow);
     },
     async flush() {
-      for (const [timer, tellNow] of putOff) {
+      for (const [timer, sendNow] of delayed) {
         clearTimeout(timer);
-        tellNow();
+        sendNow();
       }
-      putOff.clear();
+      delayed.clear();
       await Promise.all(pending);
     },
   };

@@ -23,7 +23,7 @@ const TRACKING_KEYS = [
 ];
 
 /** The GitOps tracking label or annotation of an object, if it has one. */
-export const trackingKey = ({ labels, annotations }: Marked): string | undefined =>
+export const findGitOpsTrackingKey = ({ labels, annotations }: Marked): string | undefined =>
   Object.keys({ ...labels, ...annotations }).find((key) => TRACKING_KEYS.includes(key));
 
 /** Keys that a plain Helm install sets. Helm does not reapply objects automatically. */
@@ -39,7 +39,7 @@ export function isGitOps(metadata: Marked): boolean {
 }
 
 /** The label or annotation that a restore tool has put on an object, if any. */
-export const restoreKey = ({ labels, annotations }: Marked): string | undefined =>
+export const findRestoreKey = ({ labels, annotations }: Marked): string | undefined =>
   Object.keys({ ...labels, ...annotations }).find(
     (name) => RESTORE_KEYS.includes(name) || RESTORE_PREFIXES.some((prefix) => name.startsWith(prefix)),
   );

@@ -2,25 +2,25 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { createGate } from './gate.js';
 
-function setup(looks: (string | undefined | Error)[]) {
-  const told: string[] = [];
+function setup(checkResults: (string | undefined | Error)[]) {
+  const logged: string[] = [];
   let last: string | undefined | Error;
-  const say = (_: object, message: string): void => void told.push(message);
+  const record = (_: object, message: string): void => void logged.push(message);
   const gate = createGate({
-    look: () => {
-      last = looks.length > 0 ? looks.shift() : last;
+    check: () => {
+      last = checkResults.length > 0 ? checkResults.shift() : last;
       return last instanceof Error ? Promise.reject(last) : Promise.resolve(last);
     },
     openMs: 5,
     closedMs: 5,
-    log: { debug: say, info: say, warn: say, error: say },
+    log: { debug: record, info: record, warn: record, error: record },
   });
   const abort = new AbortController();
-  return { gate, told, abort, run: () => gate.run(abort.signal) };
+  return { gate, told: logged, abort, run: () => gate.run(abort.signal) };
 }
 
 it('stays closed until a check passes, logs the reason once, and opens automatically', async () => {
-  const { gate, told, abort, run } = setup(['it runs', 'it runs', undefined]);
+  const { gate, told: logged, abort, run } = setup(['it runs', 'it runs', undefined]);
   let opened = 0;
   gate.onOpen(() => {
     opened += 1;
@@ -31,7 +31,7 @@ it('stays closed until a check passes, logs the reason once, and opens automatic
   expect(gate.closed()).toBeUndefined();
   await sleep(20);
   expect(opened).toBe(1);
-  expect(told).toEqual(['not starting executions: it runs', 'start checks passed: executions may start']);
+  expect(logged).toEqual(['not starting executions: it runs', 'start checks passed: executions may start']);
   abort.abort();
   await running;
 });

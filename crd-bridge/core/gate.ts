@@ -1,12 +1,12 @@
 import { errorMessage } from '../../api/core/errors.js';
 import type { Log } from './log.js';
-import { pause } from './pause.js';
+import { sleepUnlessAborted } from './pause.js';
 
 export interface GateOptions {
   /**
    * Resolves to the reason to keep the gate closed, or to undefined. Rejects with an explanation if the check fails.
    */
-  look: () => Promise<string | undefined>;
+  check: () => Promise<string | undefined>;
   /** Check interval while the gate is open. */
   openMs: number;
   /** Check interval while the gate is closed. */
@@ -15,7 +15,7 @@ export interface GateOptions {
 }
 
 /** Prevents a bridge from starting anything while that would be harmful. */
-export interface Gate {
+export interface StartGate {
   /** The reason why nothing may start. Undefined if the gate is open. */
   closed(): string | undefined;
   /** Resolves once the gate is open, or once the signal of `run` has aborted. */
@@ -30,7 +30,7 @@ export interface Gate {
  * The gate is closed until the first check passes. A check that throws leaves the gate as it was, because an error must
  * neither open the gate nor block a failover.
  */
-export function createGate(options: GateOptions): Gate {
+export function createGate(options: GateOptions): StartGate {
   const { log } = options;
   const handlers: (() => void)[] = [];
   const waiting: (() => void)[] = [];
@@ -40,10 +40,10 @@ export function createGate(options: GateOptions): Gate {
     for (const resolve of waiting.splice(0)) resolve();
   };
 
-  async function look(): Promise<void> {
+  async function check(): Promise<void> {
     let found: string | undefined;
     try {
-      found = await options.look();
+      found = await options.check();
     } catch (error) {
       const message = errorMessage(error);
       if (reason !== message) log.warn({ err: error }, message);
@@ -72,8 +72,8 @@ export function createGate(options: GateOptions): Gate {
     async run(signal) {
       signal.addEventListener('abort', release, { once: true });
       while (!signal.aborted) {
-        await look();
-        await pause(reason === undefined ? options.openMs : options.closedMs, signal);
+        await check();
+        await sleepUnlessAborted(reason === undefined ? options.openMs : options.closedMs, signal);
       }
       release();
     },

@@ -34,9 +34,9 @@ export interface RunView extends RunState {
    * Whether the start continues work already in progress: the run may exist unrecorded, or another run is waiting for
    * it.
    */
-  goesOn: boolean;
+  isContinuation: boolean;
   /** Whether the run has sent an update, which means that a worker has picked it up. */
-  spoken: boolean;
+  hasReported: boolean;
   cancel?: CancelRequest;
   /** Terminate the run, because its code cannot make progress. Temporal shows the reason. Implies a cancel. */
   terminate?: { reason: string };
@@ -97,7 +97,7 @@ export interface RunKind<T extends Cacheable> {
    */
   isStarting(object: T): Promise<boolean>;
   /** Whether the object's cancel request is authenticated. Omit it if the view alone is enough. */
-  isCancelVouched?(object: T): Promise<boolean>;
+  isCancelVerified?(object: T): Promise<boolean>;
   /** Ends an object that was cancelled before anything was started. */
   cancelBeforeStart(object: T, request: CancelRequest): Promise<void>;
   /**

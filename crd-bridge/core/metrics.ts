@@ -1,7 +1,7 @@
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { Histogram } from 'prom-client';
 import { createHistogram } from '../../runtime/histogram.js';
-import { readGauge } from './read-gauge.js';
+import { createCallbackGauge } from './read-gauge.js';
 import type { MutexLoad } from './mutex.js';
 import type { OnWrite } from './status-writer.js';
 
@@ -15,7 +15,7 @@ export interface BridgeMetrics extends QueueMetrics, MirrorMetrics, AdmissionMet
   temporalAnswered: (answered: boolean) => void;
 }
 
-export function createMetrics(registry: Registry = new Registry()): BridgeMetrics {
+export function createBridgeMetrics(registry: Registry = new Registry()): BridgeMetrics {
   const registers = [registry];
   const writes = new Counter({
     name: 'drover_bridge_api_writes_total',
@@ -54,22 +54,22 @@ interface QueueMetrics {
 
 function queueMetrics(registry: Registry): QueueMetrics {
   const registers = [registry];
-  const depths = readGauge(registry, {
+  const depths = createCallbackGauge(registry, {
     name: 'drover_bridge_queue_depth',
     help: 'Number of objects that are queued or being reconciled.',
     labelNames: ['kind'],
   });
-  const waits = readGauge(registry, {
+  const waits = createCallbackGauge(registry, {
     name: 'drover_bridge_starts_waiting',
     help: 'Number of objects waiting to start until workers have picked up earlier runs.',
     labelNames: [],
   });
-  const locks = readGauge(registry, {
+  const locks = createCallbackGauge(registry, {
     name: 'drover_bridge_locks',
     help: 'Per-object locks in this replica, by state (held, waiting).',
     labelNames: ['state'],
   });
-  const longest = readGauge(registry, {
+  const longest = createCallbackGauge(registry, {
     name: 'drover_bridge_lock_longest_held_seconds',
     help: 'Age of the longest-held lock; 0 if no lock is held.',
     labelNames: [],
@@ -171,7 +171,7 @@ export interface CacheMetrics {
   /** Objects were read again after a watch missed their changes. */
   repaired: (kind: string, objects: number) => void;
   /** A list completed or a watch event arrived. */
-  heard: (kind: string, by: 'list' | 'watch') => void;
+  received: (kind: string, by: 'list' | 'watch') => void;
   /** Reports the number of cached objects, read at each scrape. */
   watchSize: (kind: string, size: () => number) => void;
 }
@@ -191,7 +191,7 @@ function cacheMetrics(registry: Registry): CacheMetrics {
     labelNames,
     registers,
   });
-  const sizes = readGauge(registry, {
+  const sizes = createCallbackGauge(registry, {
     name: 'drover_bridge_cache_objects',
     help: 'Number of cached objects, by kind.',
     labelNames,
@@ -201,7 +201,7 @@ function cacheMetrics(registry: Registry): CacheMetrics {
     watch: new Map<string, number>(),
   };
   const times = (name: string, help: string, of: ReadonlyMap<string, number>): void => {
-    readGauge(registry, { name, help, labelNames }).add(() =>
+    createCallbackGauge(registry, { name, help, labelNames }).add(() =>
       [...of].map(([kind, at]) => [{ kind }, at / 1000] as const),
     );
   };
@@ -222,7 +222,7 @@ function cacheMetrics(registry: Registry): CacheMetrics {
     repaired: (kind, objects) => {
       repairs.inc({ kind }, objects);
     },
-    heard: (kind, by) => {
+    received: (kind, by) => {
       last[by].set(kind, Date.now());
     },
     watchSize: (kind, size) => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { MirrorEnvelope } from '../../workflows/core/contract.js';
-import { createBatches } from './batches.js';
+import { createWriteBatcher } from './batches.js';
 import { createMirrorEndpoint } from './mirror-endpoint.js';
 import { createKeyedMutex } from './mutex.js';
 
@@ -14,30 +14,30 @@ const envelope = (kind: string, more: Partial<MirrorEnvelope> = {}): MirrorEnvel
   ...more,
 });
 
-function setup(options: { isVouched?: boolean } = {}) {
+function setup(options: { isVerified?: boolean } = {}) {
   const calls: string[] = [];
-  const note =
+  const recordCall =
     (what: string) =>
     ({ object, update }: MirrorEnvelope) => {
       calls.push(`${what} ${object.name} ${JSON.stringify(update)}`);
       return Promise.resolve(undefined);
     };
   const endpoint = createMirrorEndpoint({
-    rows: [
+    handlers: [
       {
         kind: 'Run',
-        former: (said) => ('old' in said ? envelope('Run', { update: said }) : undefined),
-        vouch: () =>
-          options.isVouched === false ? Promise.reject(new Error('a stranger')) : Promise.resolve(),
-        heard: ({ object }) => calls.push(`heard ${object.uid}`),
-        mirror: note('mirror'),
+        fromLegacy: (payload) => ('old' in payload ? envelope('Run', { update: payload }) : undefined),
+        verify: () =>
+          options.isVerified === false ? Promise.reject(new Error('a stranger')) : Promise.resolve(),
+        noteUpdate: ({ object }) => calls.push(`heard ${object.uid}`),
+        mirror: recordCall('mirror'),
       },
       {
         kind: 'Entity',
-        vouch: () => Promise.resolve(),
-        heard: () => undefined,
-        mirror: note('entity'),
-        record: note('record'),
+        verify: () => Promise.resolve(),
+        noteUpdate: () => undefined,
+        mirror: recordCall('entity'),
+        record: recordCall('record'),
       },
     ],
     onUpdate: (verb) => calls.push(`counted ${verb}`),
@@ -66,7 +66,7 @@ describe('an update', () => {
   });
 
   it('from an unverified sender is neither handled nor counted', async () => {
-    const { calls, endpoint } = setup({ isVouched: false });
+    const { calls, endpoint } = setup({ isVerified: false });
     await expect(endpoint.mirror(envelope('Run'))).rejects.toThrow('a stranger');
     expect(calls).toEqual([]);
   });
@@ -86,7 +86,7 @@ describe('updates to one object', () => {
     const latch = new Promise<void>((resolve) => {
       open = resolve;
     });
-    const send = createBatches<number>({
+    const send = createWriteBatcher<number>({
       mutex: createKeyedMutex(),
       write: async (updates) => {
         written.push([...updates]);

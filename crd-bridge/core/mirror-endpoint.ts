@@ -3,33 +3,33 @@ import { isObject } from '../../api/core/json.js';
 import type { MirrorEnvelope } from '../../workflows/core/contract.js';
 
 /** Writes the updates of one kind's runs to status. Every method is idempotent, and none ever fails a run. */
-export interface MirrorRow {
+export interface MirrorHandler {
   readonly kind: string;
   /** Converts an update from a run of an earlier release into an envelope. Undefined if it is for another kind. */
-  former?(said: object): MirrorEnvelope | undefined;
+  fromLegacy?(message: object): MirrorEnvelope | undefined;
   /**
    * Verifies that the sender may update the object.
    *
    * @throws ApplicationFailure, which is retryable only if a retry can help
    */
-  vouch(said: MirrorEnvelope): Promise<void>;
+  verify(message: MirrorEnvelope): Promise<void>;
   /** Called for each verified update, which shows that the run is alive. */
-  heard(said: MirrorEnvelope): void;
+  noteUpdate(message: MirrorEnvelope): void;
   /** Merges an update into the status. Returns the response for the sender, such as its update interval. */
-  mirror(said: MirrorEnvelope): Promise<unknown>;
+  mirror(message: MirrorEnvelope): Promise<unknown>;
   /** Writes the final status. Absent if runs do not write a final status for this kind. */
-  finish?(said: MirrorEnvelope): Promise<void>;
+  finish?(message: MirrorEnvelope): Promise<void>;
   /** Writes metadata and status, and resolves only once they are stored. */
-  record?(said: MirrorEnvelope): Promise<void>;
+  record?(message: MirrorEnvelope): Promise<void>;
   /** Removes the finalizer. */
-  release?(said: MirrorEnvelope): Promise<void>;
+  release?(message: MirrorEnvelope): Promise<void>;
 }
 
 /** The names of the activities that a run can call on the bridge. */
 export type MirrorVerb = 'mirror' | 'finish' | 'record' | 'release';
 
 /** The activities through which runs of all kinds write to their objects. */
-export type MirrorEndpoint = Record<MirrorVerb, (said: object) => Promise<unknown>>;
+export type MirrorEndpoint = Record<MirrorVerb, (message: object) => Promise<unknown>>;
 
 /**
  * Creates one endpoint for all kinds. It finds the handler for an envelope, has it verify the sender, and dispatches.
@@ -38,23 +38,26 @@ export type MirrorEndpoint = Record<MirrorVerb, (said: object) => Promise<unknow
  * @param options.onDone called with the object's kind after an update was handled
  */
 export function createMirrorEndpoint(options: {
-  rows: readonly MirrorRow[];
+  handlers: readonly MirrorHandler[];
   onUpdate: (verb: MirrorVerb) => void;
   onDone?: (kind: string, verb: MirrorVerb) => void;
 }): MirrorEndpoint {
-  const byKind = new Map(options.rows.map((row) => [row.kind, row]));
+  const byKind = new Map(options.handlers.map((handler) => [handler.kind, handler]));
 
-  function open(said: object): { row: MirrorRow; envelope: MirrorEnvelope } {
-    if (isEnvelope(said)) {
-      const row = byKind.get(said.kind);
+  function route(message: object): { row: MirrorHandler; envelope: MirrorEnvelope } {
+    if (isEnvelope(message)) {
+      const handler = byKind.get(message.kind);
       // A newer worker may use a kind that this bridge only supports after its own upgrade.
-      if (row === undefined)
-        throw ApplicationFailure.retryable(`this bridge does not handle kind "${said.kind}"`, 'UnknownKind');
-      return { row, envelope: said };
+      if (handler === undefined)
+        throw ApplicationFailure.retryable(
+          `this bridge does not handle kind "${message.kind}"`,
+          'UnknownKind',
+        );
+      return { row: handler, envelope: message };
     }
-    for (const row of options.rows) {
-      const envelope = row.former?.(said);
-      if (envelope !== undefined) return { row, envelope };
+    for (const handler of options.handlers) {
+      const envelope = handler.fromLegacy?.(message);
+      if (envelope !== undefined) return { row: handler, envelope };
     }
     throw ApplicationFailure.nonRetryable(
       'the update is not for any kind that this bridge handles',
@@ -62,29 +65,32 @@ export function createMirrorEndpoint(options: {
     );
   }
 
-  async function receive(verb: MirrorVerb, said: object): Promise<unknown> {
-    const { row, envelope } = open(said);
-    const handle = row[verb]?.bind(row);
+  async function receive(verb: MirrorVerb, message: object): Promise<unknown> {
+    const { row: handler, envelope } = route(message);
+    const handle = handler[verb]?.bind(handler);
     if (handle === undefined)
-      throw ApplicationFailure.nonRetryable(`kind ${row.kind} does not support "${verb}"`, 'UnknownUpdate');
-    await row.vouch(envelope);
-    row.heard(envelope);
+      throw ApplicationFailure.nonRetryable(
+        `kind ${handler.kind} does not support "${verb}"`,
+        'UnknownUpdate',
+      );
+    await handler.verify(envelope);
+    handler.noteUpdate(envelope);
     options.onUpdate(verb);
-    const told = await handle(envelope);
-    options.onDone?.(row.kind, verb);
-    return told;
+    const response = await handle(envelope);
+    options.onDone?.(handler.kind, verb);
+    return response;
   }
 
   return {
-    mirror: (said) => receive('mirror', said),
-    finish: (said) => receive('finish', said),
-    record: (said) => receive('record', said),
-    release: (said) => receive('release', said),
+    mirror: (message) => receive('mirror', message),
+    finish: (message) => receive('finish', message),
+    record: (message) => receive('record', message),
+    release: (message) => receive('release', message),
   };
 }
 
-function isEnvelope(said: object): said is MirrorEnvelope {
-  const { kind, object, epoch, speaker, sequence } = said as Partial<MirrorEnvelope>;
+function isEnvelope(message: object): message is MirrorEnvelope {
+  const { kind, object, epoch, speaker, sequence } = message as Partial<MirrorEnvelope>;
   return (
     typeof kind === 'string' &&
     isObject(object) &&

@@ -17,7 +17,7 @@ export interface WatchedMutex extends KeyedMutex {
   load(): MutexLoad;
 }
 
-interface Lane {
+interface LockQueue {
   tail: Promise<unknown>;
   /** Number of running and waiting tasks. */
   pending: number;
@@ -30,40 +30,40 @@ interface Lane {
  * conflicts with itself. Always lock an execution before its plan.
  */
 export function createKeyedMutex(now: () => number = Date.now): WatchedMutex {
-  const lanes = new Map<string, Lane>();
+  const queues = new Map<string, LockQueue>();
 
-  function laneOf(key: string): Lane {
-    const known = lanes.get(key);
+  function queueFor(key: string): LockQueue {
+    const known = queues.get(key);
     if (known !== undefined) return known;
-    const lane: Lane = { tail: Promise.resolve(), pending: 0, since: now() };
-    lanes.set(key, lane);
-    return lane;
+    const queue: LockQueue = { tail: Promise.resolve(), pending: 0, since: now() };
+    queues.set(key, queue);
+    return queue;
   }
 
   return {
     run(key, work) {
-      const lane = laneOf(key);
-      lane.pending += 1;
+      const queue = queueFor(key);
+      queue.pending += 1;
       const begin = (): ReturnType<typeof work> => {
-        lane.since = now();
+        queue.since = now();
         return work();
       };
       const end = (): void => {
-        lane.pending -= 1;
-        if (lane.pending === 0) lanes.delete(key);
+        queue.pending -= 1;
+        if (queue.pending === 0) queues.delete(key);
       };
-      const result = lane.tail.then(begin, begin);
-      lane.tail = result.then(end, end);
+      const result = queue.tail.then(begin, begin);
+      queue.tail = result.then(end, end);
       return result;
     },
     load() {
       let pending = 0;
       let since = Number.POSITIVE_INFINITY;
-      for (const lane of lanes.values()) {
-        pending += lane.pending;
-        since = Math.min(since, lane.since);
+      for (const queue of queues.values()) {
+        pending += queue.pending;
+        since = Math.min(since, queue.since);
       }
-      const held = lanes.size;
+      const held = queues.size;
       return { held, waiting: pending - held, longestHeldMs: held === 0 ? 0 : Math.max(0, now() - since) };
     },
   };

@@ -13,7 +13,7 @@ const memo = (name: string): RunMemo => ({
 
 /** An orphan sweep over fake open runs in Temporal and fake objects in Kubernetes. */
 function setup(
-  times: Partial<Pick<OrphanSweepOptions, 'intervalMs' | 'confirmMs' | 'now' | 'departures'>> = {},
+  times: Partial<Pick<OrphanSweepOptions, 'intervalMs' | 'confirmMs' | 'now' | 'deletions'>> = {},
 ) {
   const world = {
     now: 0,
@@ -34,7 +34,7 @@ function setup(
       return Promise.resolve('accepted');
     },
   };
-  const silent = (): void => undefined;
+  const noop = (): void => undefined;
   const orphans = createOrphanSweep({
     runs: runs,
     workflowType: 'work',
@@ -48,7 +48,7 @@ function setup(
     },
     intervalMs: 60_000,
     confirmMs: 30_000,
-    log: { debug: silent, info: silent, warn: silent, error: silent },
+    log: { debug: noop, info: noop, warn: noop, error: noop },
     now: () => world.now,
     ...times,
   });
@@ -84,7 +84,7 @@ it('checks at startup and again after the confirmation delay, without waiting fo
 
 it('lists long-lived workflows after an object is deleted, and otherwise every tenth interval [S5.44]', async () => {
   let departures = 0;
-  const { world, orphans } = setup({ intervalMs: 5, confirmMs: 600_000, departures: () => departures });
+  const { world, orphans } = setup({ intervalMs: 5, confirmMs: 600_000, deletions: () => departures });
   world.open.add('kept');
   world.live.add('kept');
   const stop = new AbortController();

@@ -3,7 +3,7 @@ import type { RunMemo, Runs } from '../../client/runs/runs.js';
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import type { CancelRequest } from '../../workflows/core/contract.js';
 import type { Log } from './log.js';
-import { pause } from './pause.js';
+import { sleepUnlessAborted } from './pause.js';
 import type { Services } from './services.js';
 
 /** Asks an orphaned workflow to stop. */
@@ -25,7 +25,7 @@ export interface OrphanSweepOptions {
    * The number of objects deleted so far. Set it for kinds whose workflows stay open, where a sweep lists all of them.
    * While the number is unchanged, only every tenth sweep runs.
    */
-  departures?: (() => number) | undefined;
+  deletions?: (() => number) | undefined;
   log: Log;
   now?: () => number;
 }
@@ -58,7 +58,7 @@ export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
   const now = options.now ?? Date.now;
   const missing = new Map<string, Missing>();
 
-  async function look(workflowId: string, memo: RunMemo): Promise<void> {
+  async function check(workflowId: string, memo: RunMemo): Promise<void> {
     try {
       if (options.isKnown(memo) || (await options.exists(memo))) {
         missing.delete(workflowId);
@@ -87,23 +87,23 @@ export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
     const seen = new Set<string>();
     for await (const { workflowId, memo } of runs.listOpen(options)) {
       seen.add(workflowId);
-      if (memo !== undefined) await look(workflowId, memo);
+      if (memo !== undefined) await check(workflowId, memo);
     }
     for (const workflowId of missing.keys()) if (!seen.has(workflowId)) missing.delete(workflowId);
   }
 
   async function confirm(): Promise<void> {
     for (const [workflowId, { memo, confirmAt }] of [...missing])
-      if (now() >= confirmAt) await look(workflowId, memo);
+      if (now() >= confirmAt) await check(workflowId, memo);
   }
 
-  let swept: { at: number; departures: number | undefined } | undefined;
+  let swept: { at: number; deletions: number | undefined } | undefined;
   async function sweepUnlessQuiet(): Promise<void> {
-    const [at, departures] = [now(), options.departures?.()];
-    const isQuiet = departures !== undefined && departures === swept?.departures && missing.size === 0;
+    const [at, deletions] = [now(), options.deletions?.()];
+    const isQuiet = deletions !== undefined && deletions === swept?.deletions && missing.size === 0;
     if (isQuiet && at < (swept?.at ?? 0) + QUIET_INTERVALS * options.intervalMs) return;
     await sweep();
-    swept = { at, departures };
+    swept = { at, deletions };
   }
 
   return {
@@ -120,7 +120,7 @@ export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
         }
         await confirm();
         const next = Math.min(sweepAt, ...[...missing.values()].map(({ confirmAt }) => confirmAt));
-        await pause(Math.max(0, next - now()), signal);
+        await sleepUnlessAborted(Math.max(0, next - now()), signal);
       }
     },
   };
@@ -131,14 +131,14 @@ export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
  *
  * @param options.stop asks an orphaned workflow to stop (default: cancels its run)
  */
-export function orphansOf(
+export function createKindOrphanSweep(
   { config, kube, log, runs }: Pick<Services, 'config' | 'kube' | 'log' | 'runs'>,
-  options: Pick<OrphanSweepOptions, 'departures' | 'idPrefix' | 'workflowType'> & {
+  options: Pick<OrphanSweepOptions, 'deletions' | 'idPrefix' | 'workflowType'> & {
     cache: Pick<Informer, 'apiVersion' | 'get' | 'kind'>;
     stop?: Stop;
   },
 ): OrphanSweep {
-  const { cache, departures, idPrefix, workflowType, stop } = options;
+  const { cache, deletions, idPrefix, workflowType, stop } = options;
   const { apiVersion, kind } = cache;
   return createOrphanSweep({
     runs: {
@@ -147,7 +147,7 @@ export function orphansOf(
     },
     workflowType,
     idPrefix,
-    departures,
+    deletions,
     isKnown: ({ namespace, name, uid }) => cache.get(namespace, name)?.metadata.uid === uid,
     exists: async ({ namespace, name, uid }) => {
       const object = await kube.get<Cacheable>({ apiVersion, kind, namespace, name });

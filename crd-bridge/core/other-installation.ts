@@ -15,7 +15,7 @@ const BRIDGES = 'app.kubernetes.io/name=drover,app.kubernetes.io/component=bridg
  * @returns a check that resolves to the reason why nothing may start, or to undefined if there is no older bridge or
  *   listing Deployments is forbidden
  */
-export function otherInstallationLook(
+export function createOtherInstallationCheck(
   config: { namespace: string | undefined },
   kube: Pick<KubeClient, 'list'>,
 ): () => Promise<string | undefined> {
@@ -35,7 +35,7 @@ export function otherInstallationLook(
         },
       );
     }
-    const [first] = bridges.sort((a, b) => bornOf(a).localeCompare(bornOf(b)));
+    const [first] = bridges.sort((a, b) => creationSortKey(a).localeCompare(creationSortKey(b)));
     // A bridge without a Deployment, such as one started by "drover up", yields to any that has one.
     if (first === undefined || first.metadata.namespace === own) return undefined;
     const { namespace = '', name } = first.metadata;
@@ -44,5 +44,5 @@ export function otherInstallationLook(
 }
 
 /** Sorts by creation time, with the name as a tiebreaker. */
-const bornOf = ({ metadata: { creationTimestamp, namespace, name } }: Deployment): string =>
+const creationSortKey = ({ metadata: { creationTimestamp, namespace, name } }: Deployment): string =>
   `${creationTimestamp ?? ''} ${namespace ?? ''}/${name}`;

@@ -48,27 +48,27 @@ function cluster() {
   return { leases, kube, join, end: () => Promise.all(stops.map((stop) => stop())) };
 }
 
-const firsts = (bridges: readonly Peers[]): number[] =>
+const countShares = (bridges: readonly Peers[]): number[] =>
   bridges.map((each) => UIDS.filter((uid) => each.isFirst(uid)).length);
 
 it('assigns each object to exactly one bridge, and gives every bridge a share [S6.26]', async () => {
   const { join, end } = cluster();
   const bridges = [join(), join(), join()].map(({ peers }) => peers);
-  await expect.poll(() => firsts(bridges).reduce((sum, count) => sum + count, 0)).toBe(UIDS.length);
-  for (const count of firsts(bridges)) expect(count).toBeGreaterThan(50);
+  await expect.poll(() => countShares(bridges).reduce((sum, count) => sum + count, 0)).toBe(UIDS.length);
+  for (const count of countShares(bridges)) expect(count).toBeGreaterThan(50);
   await end();
 });
 
 it('reassigns the share of a bridge that shuts down or stops renewing its Lease [S6.26]', async () => {
   const { leases, kube, join, end } = cluster();
   const [one, two] = [join(), join()];
-  await expect.poll(() => firsts([one.peers, two.peers]).reduce((sum, each) => sum + each, 0)).toBe(300);
+  await expect.poll(() => countShares([one.peers, two.peers]).reduce((sum, each) => sum + each, 0)).toBe(300);
   await two.leave();
-  await expect.poll(() => firsts([one.peers])).toEqual([300]);
+  await expect.poll(() => countShares([one.peers])).toEqual([300]);
   // A crashed bridge leaves its Lease behind.
   await kube.create({ metadata: { name: 'drover-bridge-dead' }, spec: { renewTime: 'then' } });
-  await expect.poll(() => firsts([one.peers])[0]).toBeLessThan(300);
-  await expect.poll(() => firsts([one.peers])).toEqual([300]);
+  await expect.poll(() => countShares([one.peers])[0]).toBeLessThan(300);
+  await expect.poll(() => countShares([one.peers])).toEqual([300]);
   expect(leases.has('drover-bridge-dead')).toBe(true);
   await end();
   expect([...leases.keys()]).toEqual(['drover-bridge-dead']);
@@ -83,6 +83,6 @@ it('takes every object, as if alone, without permission to use Leases [S6.26]', 
   };
   const { peers } = join({ kube: { create: refuse, patch: refuse, list: refuse, delete: refuse } });
   await expect.poll(() => asked).toBeGreaterThan(1);
-  expect(firsts([peers])).toEqual([300]);
+  expect(countShares([peers])).toEqual([300]);
   await end();
 });

@@ -51,13 +51,13 @@ export function createPeers(options: PeersOptions): Peers {
   const seen = new Map<string, { renewTime: string; at: number }>();
   let others: string[] = [];
 
-  async function renew(namespace: string, isThere: boolean): Promise<void> {
+  async function renew(namespace: string, hasLease: boolean): Promise<void> {
     const spec = {
       holderIdentity: self,
       leaseDurationSeconds: Math.ceil(goneMs / 1000),
       renewTime: new Date(now()).toISOString().replace('Z', '000Z'),
     };
-    if (isThere) await kube.patch({ ...TYPE, namespace, name: self }, { spec }, { kind: 'merge' });
+    if (hasLease) await kube.patch({ ...TYPE, namespace, name: self }, { spec }, { kind: 'merge' });
     else
       await kube.create({
         ...TYPE,
@@ -66,7 +66,7 @@ export function createPeers(options: PeersOptions): Peers {
       });
   }
 
-  async function look(namespace: string): Promise<void> {
+  async function pollLeases(namespace: string): Promise<void> {
     const { items } = await kube.list<Lease>({ ...TYPE }, { namespace, labelSelector: SELECTOR });
     const names = new Set<string>();
     for (const { metadata, spec } of items) {
@@ -88,18 +88,18 @@ export function createPeers(options: PeersOptions): Peers {
     },
     count: () => others.length + 1,
     async run(signal) {
-      let isThere = false;
+      let hasLease = false;
       let hasWarned = false;
       while (!signal.aborted) {
         try {
           const namespace = await options.namespace();
-          await renew(namespace, isThere);
-          isThere = true;
-          await look(namespace);
+          await renew(namespace, hasLease);
+          hasLease = true;
+          await pollLeases(namespace);
           hasWarned = false;
         } catch (error) {
           // The Lease may have been deleted or never created, so create it next time.
-          isThere = false;
+          hasLease = false;
           others = [];
           if (!hasWarned)
             log.warn({ err: error }, 'cannot discover the other bridge replicas; acting as the only one');

@@ -1,12 +1,12 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { createQueue } from './queue.js';
+import { createWorkQueue } from './queue.js';
 import type { QueueOptions, QueueRank, WorkQueue } from './queue.js';
 
 const backoff = { minMs: 100, maxMs: 1000 };
 const open: WorkQueue[] = [];
-const make = (options: Partial<QueueOptions> & Pick<QueueOptions, 'handle'>): WorkQueue => {
-  const queue = createQueue({
+const createTestQueue = (options: Partial<QueueOptions> & Pick<QueueOptions, 'handle'>): WorkQueue => {
+  const queue = createWorkQueue({
     concurrency: 4,
     backoff,
     onError: () => undefined,
@@ -52,7 +52,7 @@ describe('queue', () => {
   it('does not inherit the async context, such as the trace, of the caller that adds a key', async () => {
     const storage = new AsyncLocalStorage<string>();
     const seen: [string, string | undefined][] = [];
-    const queue = make({
+    const queue = createTestQueue({
       concurrency: 1,
       handle: (key) => {
         seen.push([key, storage.getStore()]);
@@ -74,7 +74,7 @@ describe('queue', () => {
 
   it('never handles a key concurrently, and handles it again if it was added in the meantime', async () => {
     const work = latch();
-    const queue = make({ handle: work.handle });
+    const queue = createTestQueue({ handle: work.handle });
     queue.add('a');
     queue.add('a');
     await vi.advanceTimersByTimeAsync(0);
@@ -90,7 +90,7 @@ describe('queue', () => {
 
   it('respects the concurrency limit and handles waiting keys in order [S5.17]', async () => {
     const work = latch();
-    const queue = make({ handle: work.handle, concurrency: 2 });
+    const queue = createTestQueue({ handle: work.handle, concurrency: 2 });
     for (const key of ['a', 'b', 'c', 'd']) queue.add(key);
     await vi.advanceTimersByTimeAsync(0);
     expect(work.running).toEqual(['a', 'b']);
@@ -105,7 +105,7 @@ describe('queue', () => {
   it('handles urgent keys first, in dedicated slots, then ongoing work before new starts [S6.13]', async () => {
     const work = latch();
     const ranks: Record<string, QueueRank> = { urgent: 0, other: 0, third: 0, goes: 1, cancelled: 2 };
-    const queue = make({ handle: work.handle, concurrency: 4, rank: (key) => ranks[key] ?? 2 });
+    const queue = createTestQueue({ handle: work.handle, concurrency: 4, rank: (key) => ranks[key] ?? 2 });
     const waiting = Array.from({ length: 1000 }, (_, index) => `start-${index}`);
     for (const key of ['a', 'b', 'c', 'd', ...waiting, 'cancelled', 'goes', 'urgent', 'other', 'third'])
       queue.add(key);
@@ -123,7 +123,7 @@ describe('queue', () => {
   it('yields to the event loop between keys that finish immediately', async () => {
     vi.useRealTimers();
     let handled = 0;
-    const queue = make({
+    const queue = createTestQueue({
       handle: () => {
         handled += 1;
         return Promise.resolve(undefined);
@@ -138,7 +138,7 @@ describe('queue', () => {
   it('waits for the delay that a server requests if it exceeds the backoff [S6.13]', async () => {
     const times: number[] = [];
     const started = Date.now();
-    const queue = make({
+    const queue = createTestQueue({
       handle: () => {
         times.push(Date.now() - started);
         return Promise.reject(new Error('too many requests'));
@@ -154,7 +154,7 @@ describe('queue', () => {
     const times: number[] = [];
     const started = Date.now();
     let good = 0;
-    const queue = make({
+    const queue = createTestQueue({
       concurrency: 1,
       handle: (key) => {
         if (key === 'good') good += 1;
@@ -178,7 +178,7 @@ describe('queue', () => {
   it('resets the backoff after a success', async () => {
     let failures = 3;
     const times: number[] = [];
-    const queue = make({
+    const queue = createTestQueue({
       handle: () => {
         times.push(Date.now());
         failures -= 1;
@@ -197,7 +197,7 @@ describe('queue', () => {
   it('requeues a key on request, at the earliest of the requested times', async () => {
     const times: number[] = [];
     const started = Date.now();
-    const queue = make({
+    const queue = createTestQueue({
       handle: () => {
         times.push(Date.now() - started);
         return Promise.resolve(times.length === 1 ? 500 : undefined);
@@ -213,7 +213,7 @@ describe('queue', () => {
 
   it('waits for in-flight work when it stops, and accepts no more keys', async () => {
     const work = latch();
-    const queue = make({ handle: work.handle });
+    const queue = createTestQueue({ handle: work.handle });
     queue.add('a');
     await vi.advanceTimersByTimeAsync(0);
     let stopped = false;

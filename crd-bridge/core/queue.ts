@@ -38,26 +38,26 @@ export interface WorkQueue {
   stop(): Promise<void>;
 }
 
-export function createQueue(options: QueueOptions): WorkQueue {
+export function createWorkQueue(options: QueueOptions): WorkQueue {
   const ready: readonly Set<string>[] = [new Set(), new Set(), new Set()];
   const rankOf = options.rank ?? (() => 1);
   // Extra slots for rank 0, so that a full queue does not block urgent keys.
-  const places = [options.concurrency + Math.ceil(options.concurrency / 4)];
+  const slots = [options.concurrency + Math.ceil(options.concurrency / 4)];
   const active = new Map<string, Promise<void>>();
-  const again = new Set<string>();
+  const dirty = new Set<string>();
   const attempts = new Map<string, number>();
   const timers = createKeyTimers(add);
   const random = options.random ?? Math.random;
   // Adding a key can start a handler, which must not become part of the caller's trace.
-  const apart = AsyncLocalStorage.snapshot();
+  const runDetached = AsyncLocalStorage.snapshot();
   let stopped = false;
 
   function pump(): void {
     for (const [rank, keys] of ready.entries()) {
       for (const key of keys) {
-        if (active.size >= (places[rank] ?? options.concurrency)) break;
+        if (active.size >= (slots[rank] ?? options.concurrency)) break;
         keys.delete(key);
-        active.set(key, apart(work, key));
+        active.set(key, runDetached(work, key));
       }
     }
   }
@@ -78,7 +78,7 @@ export function createQueue(options: QueueOptions): WorkQueue {
       addAfter(key, Math.max(waitMs, options.atLeastMs?.(error) ?? 0));
     } finally {
       active.delete(key);
-      if (again.delete(key)) enqueue(key);
+      if (dirty.delete(key)) enqueue(key);
       if (!stopped) pump();
     }
   }
@@ -87,7 +87,7 @@ export function createQueue(options: QueueOptions): WorkQueue {
     if (stopped) return;
     timers.clear(key);
     if (active.has(key)) {
-      again.add(key);
+      dirty.add(key);
       return;
     }
     enqueue(key);

@@ -1,7 +1,7 @@
 import type { Refusal } from '../../api/core/refusal.js';
 
 /** Tolerated clock skew. */
-const AHEAD_MS = 5 * 60_000;
+const MAX_CLOCK_SKEW_MS = 5 * 60_000;
 
 /**
  * Checks that a request starts before its deadline. Objects stored in Git are created again when a hub is rebuilt, and
@@ -14,14 +14,14 @@ export function checkRequestTime(
   { requestedAt, seconds }: { requestedAt: string; seconds: number },
   { now, again }: { now: Date; again: string },
 ): Refusal | undefined {
-  const asked = Date.parse(requestedAt);
-  if (asked - now.getTime() > AHEAD_MS) {
+  const requestedMs = Date.parse(requestedAt);
+  if (requestedMs - now.getTime() > MAX_CLOCK_SKEW_MS) {
     return {
       reason: 'RequestedAhead',
       message: `not started: spec.requestedAt is ${requestedAt}, but the current time is ${now.toISOString()}; it may be at most five minutes in the future`,
     };
   }
-  if (now.getTime() <= asked + seconds * 1000) return undefined;
+  if (now.getTime() <= requestedMs + seconds * 1000) return undefined;
   return requestTooOld(
     `it was requested at ${requestedAt} and had to start within ${seconds}s (spec.startDeadlineSeconds)`,
     again,

@@ -29,11 +29,11 @@ export function readRequester(text: string | undefined): Subject | undefined {
   return {
     user,
     ...(typeof uid === 'string' && { uid }),
-    ...(isTexts(groups) && { groups }),
+    ...(isStringArray(groups) && { groups }),
     ...(isObject(extra) &&
-      Object.values(extra).every(isTexts) && { extra: extra as Record<string, string[]> }),
+      Object.values(extra).every(isStringArray) && { extra: extra as Record<string, string[]> }),
   };
 }
 
-const isTexts = (value: unknown): value is string[] =>
+const isStringArray = (value: unknown): value is string[] =>
   Array.isArray(value) && value.every((text) => typeof text === 'string');

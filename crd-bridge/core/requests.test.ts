@@ -97,8 +97,8 @@ describe('requests [T1.8]', () => {
   });
 
   it('are not attributed to a user who leaves an existing annotation unchanged', async () => {
-    const stood = { 'toy.dev/stop': 'now' };
-    expect(await stampsOf(stood, stood)).toEqual({ 'toy.dev/requests': undefined });
+    const existing = { 'toy.dev/stop': 'now' };
+    expect(await stampsOf(existing, existing)).toEqual({ 'toy.dev/requests': undefined });
   });
 
   it('that bypass admission count only if the installation allows it, as one request per annotation', async () => {

@@ -11,7 +11,7 @@ import type { Workflows } from '../../client/runs/workflows.js';
 import { subjectOf } from './access.js';
 import type { Subject } from './access.js';
 import type { Delivery } from './kind.js';
-import { refusedBy } from './review.js';
+import { forbiddenResponse } from './review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from './review.js';
 
 /** A recorded request. */
@@ -34,7 +34,7 @@ export interface RequestRules {
 }
 
 /** A user's request before it is validated and recorded. */
-export interface AskedFor {
+export interface RequestedAction {
   verb: string;
   text: string;
 }
@@ -67,7 +67,7 @@ export async function stampRequests(
   options: {
     rules: RequestRules;
     sealer: Pick<Sealer, 'seal'>;
-    check: (asked: AskedFor, subject: Subject) => Promise<Refusal | undefined>;
+    check: (requested: RequestedAction, subject: Subject) => Promise<Refusal | undefined>;
     now?: () => Date;
   },
 ): Promise<RequestStamps> {
@@ -75,19 +75,19 @@ export async function stampRequests(
   const records = recordsAnnotation(rules);
   const { annotations = {} } = object.metadata;
   const before = request.oldObject?.metadata.annotations ?? {};
-  const asked = askedFor(rules, annotations, before);
-  if (asked.length === 0) return { kind: 'stamps', stamps: { [records]: before[records] } };
+  const requested = findNewRequests(rules, annotations, before);
+  if (requested.length === 0) return { kind: 'stamps', stamps: { [records]: before[records] } };
   const { uid } = request.oldObject?.metadata ?? {};
   if (uid === undefined) {
     return refuse({
       reason: 'RequestRefused',
-      message: `${requestAnnotation(rules, asked[0]?.verb ?? '')} can only be set on an existing object: create the object first, then annotate it`,
+      message: `${requestAnnotation(rules, requested[0]?.verb ?? '')} can only be set on an existing object: create the object first, then annotate it`,
     });
   }
   const subject = subjectOf(request);
   const stamps: Record<string, string | undefined> = {};
   const list = readList(before[records]);
-  for (const { verb, text } of asked) {
+  for (const { verb, text } of requested) {
     const refusal =
       text.length > MAX_TEXT
         ? {
@@ -110,13 +110,16 @@ export async function stampRequests(
   return { kind: 'stamps', stamps: { ...stamps, [records]: JSON.stringify(list.slice(-MAX_RECORDS)) } };
 }
 
-const refuse = (refusal: Refusal): RequestStamps => ({ kind: 'refused', response: refusedBy(refusal) });
+const refuse = (refusal: Refusal): RequestStamps => ({
+  kind: 'refused',
+  response: forbiddenResponse(refusal),
+});
 
-function askedFor(
+function findNewRequests(
   rules: RequestRules,
   annotations: Readonly<Record<string, string>>,
   before: Readonly<Record<string, string>>,
-): AskedFor[] {
+): RequestedAction[] {
   return rules.verbs.flatMap((verb) => {
     const key = requestAnnotation(rules, verb);
     const text = annotations[key];
@@ -132,13 +135,13 @@ function askedFor(
  */
 export function withRequest(
   { uid, annotations = {} }: { uid?: string; annotations?: Record<string, string> },
-  asked: Pick<RequestRecord, 'id' | 'verb' | 'text' | 'user' | 'at'>,
+  requested: Pick<RequestRecord, 'id' | 'verb' | 'text' | 'user' | 'at'>,
   { rules, sealer }: { rules: RequestRules; sealer: Pick<Sealer, 'seal'> },
 ): Record<string, string> | undefined {
   const records = recordsAnnotation(rules);
   const list = readList(annotations[records]);
-  if (list.some(({ id }) => id === asked.id)) return undefined;
-  const record: RequestRecord = { ...asked, groups: [] };
+  if (list.some(({ id }) => id === requested.id)) return undefined;
+  const record: RequestRecord = { ...requested, groups: [] };
   list.push({ ...record, seal: sealer.seal('request', sealed(uid ?? '', record)) });
   return { ...annotations, [records]: JSON.stringify(list.slice(-MAX_RECORDS)) };
 }
@@ -167,7 +170,7 @@ export interface FoundRequests {
   /** Oldest first. */
   requests: RequestRecord[];
   /** Request annotations that never went through admission. */
-  unverified: AskedFor[];
+  unverified: RequestedAction[];
 }
 
 /** The user name recorded for an unverified request. */
@@ -188,10 +191,14 @@ export async function readRequests(
     const checked = await sealer.verify('request', sealed(uid ?? '', record), seal);
     if (checked.kind === 'sealed') requests.push(record);
   }
-  const unverified = askedFor(rules, annotations, {});
+  const unverified = findNewRequests(rules, annotations, {});
   if (!allowUnverified) return { requests, unverified };
-  const taken = takenFrom({ uid, annotations }, rules).map((one) => ({ ...one, groups: [], at: '' }));
-  return { requests: [...requests, ...taken], unverified: [] };
+  const derived = deriveUnverifiedRequests({ uid, annotations }, rules).map((one) => ({
+    ...one,
+    groups: [],
+    at: '',
+  }));
+  return { requests: [...requests, ...derived], unverified: [] };
 }
 
 /** Lists an object's requests without verifying their seals, which is enough to notify its workflow. */
@@ -201,24 +208,24 @@ export function requestIds(
 ): { id: string; verb: string; user: string }[] {
   const { rules, allowUnverified } = options;
   const recorded = readList(annotations[recordsAnnotation(rules)]);
-  return [...recorded, ...(allowUnverified ? takenFrom({ uid, annotations }, rules) : [])];
+  return [...recorded, ...(allowUnverified ? deriveUnverifiedRequests({ uid, annotations }, rules) : [])];
 }
 
 /**
  * Derives requests from annotations that did not go through admission. An annotation keeps the same request ID until it
  * is recorded. After that, the same text is a new request.
  */
-function takenFrom(
+function deriveUnverifiedRequests(
   { uid, annotations }: { uid: string | undefined; annotations: Record<string, string> },
   rules: RequestRules,
 ): Pick<RequestRecord, 'id' | 'verb' | 'text' | 'user'>[] {
   const kept = readList(annotations[recordsAnnotation(rules)]);
-  return askedFor(rules, annotations, {}).map(({ verb, text }) => {
+  return findNewRequests(rules, annotations, {}).map(({ verb, text }) => {
     const before = kept.filter(
       (one) => one.user === UNVERIFIED_USER && one.verb === verb && one.text === text,
     ).length;
-    const words = [uid, verb, text, ...(before === 0 ? [] : [String(before)])].join('\n');
-    const id = createHash('sha256').update(words).digest('hex').slice(0, 32);
+    const hashInput = [uid, verb, text, ...(before === 0 ? [] : [String(before)])].join('\n');
+    const id = createHash('sha256').update(hashInput).digest('hex').slice(0, 32);
     return { id, verb, text, user: UNVERIFIED_USER };
   });
 }
@@ -227,16 +234,16 @@ function takenFrom(
  * Records an unverified request and removes its annotation, as admission would, so that the same request can be made
  * again. Returns the new annotations, or undefined if the request is already recorded.
  */
-export function withUnverified(
+export function withUnverifiedRequest(
   object: { uid?: string; annotations?: Record<string, string> },
-  asked: Pick<RequestRecord, 'id' | 'verb' | 'text' | 'user' | 'at'>,
+  requested: Pick<RequestRecord, 'id' | 'verb' | 'text' | 'user' | 'at'>,
   options: { rules: RequestRules; sealer: Pick<Sealer, 'seal'> },
 ): Record<string, string> | undefined {
-  const annotations = withRequest(object, asked, options);
+  const annotations = withRequest(object, requested, options);
   if (annotations === undefined) return undefined;
-  const key = requestAnnotation(options.rules, asked.verb);
+  const key = requestAnnotation(options.rules, requested.verb);
   return Object.fromEntries(
-    Object.entries(annotations).filter(([name, text]) => name !== key || text !== asked.text),
+    Object.entries(annotations).filter(([name, text]) => name !== key || text !== requested.text),
   );
 }
 

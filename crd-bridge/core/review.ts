@@ -37,7 +37,7 @@ export interface ReviewRequest {
 }
 
 /** An entry of `details.causes` in the Status of a rejection. */
-export interface Cause {
+export interface StatusCause {
   field: string;
   reason: string;
   message: string;
@@ -45,10 +45,17 @@ export interface Cause {
 
 export type ReviewResponse =
   | { allowed: true; warnings: string[]; patch?: JsonPatch }
-  | { allowed: false; code: number; reason: string; message: string; causes: Cause[]; warnings: string[] };
+  | {
+      allowed: false;
+      code: number;
+      reason: string;
+      message: string;
+      causes: StatusCause[];
+      warnings: string[];
+    };
 
 /** Reviews a request to a path of the webhook server. Returns undefined for an unknown path. */
-export type Rules = (
+export type AdmissionRules = (
   path: string,
   request: ReviewRequest,
 ) => Promise<ReviewResponse> | ReviewResponse | undefined;
@@ -70,7 +77,7 @@ const MAX_WARNINGS = 15;
  *
  * @returns the request, or an error message
  */
-export function readReview(value: unknown): ReviewRequest | string {
+export function parseAdmissionReview(value: unknown): ReviewRequest | string {
   if (!isObject(value) || !isObject(value.request)) return 'not an AdmissionReview: it has no request';
   const { uid, kind, operation, userInfo, namespace, object, oldObject } = value.request;
   if (typeof uid !== 'string') return 'request.uid is not a string';
@@ -119,7 +126,7 @@ function readObject(value: unknown): ReviewedObject | string | undefined {
       return `has a metadata.${field} that is not a string`;
   }
   for (const field of ['labels', 'annotations'] as const) {
-    if (metadata[field] !== undefined && !isTextMap(metadata[field]))
+    if (metadata[field] !== undefined && !isStringMap(metadata[field]))
       return `has metadata.${field} that is not a map of strings`;
   }
   const { finalizers } = metadata;
@@ -131,11 +138,11 @@ function readObject(value: unknown): ReviewedObject | string | undefined {
   return { ...value, metadata: { name: '', ...metadata } };
 }
 
-const isTextMap = (value: unknown): boolean =>
+const isStringMap = (value: unknown): boolean =>
   isObject(value) && Object.values(value).every((text) => typeof text === 'string');
 
 /** Rejects an object that has errors. Other problems become warnings. */
-export function responseTo(problems: readonly Problem[]): ReviewResponse {
+export function responseForProblems(problems: readonly Problem[]): ReviewResponse {
   const errors = errorsOf(problems);
   const warnings = warningsOf(problems);
   if (errors.length === 0) return { allowed: true, warnings };
@@ -156,7 +163,7 @@ export function responseTo(problems: readonly Problem[]): ReviewResponse {
 }
 
 /** Rejects a request that the state of other objects does not allow. */
-export function refusedBy(refusal: Refusal, warnings: string[] = []): ReviewResponse {
+export function forbiddenResponse(refusal: Refusal, warnings: string[] = []): ReviewResponse {
   return {
     allowed: false,
     code: 403,
@@ -167,7 +174,7 @@ export function refusedBy(refusal: Refusal, warnings: string[] = []): ReviewResp
   };
 }
 
-export const allowed = (warnings: string[] = []): ReviewResponse => ({ allowed: true, warnings });
+export const allowedResponse = (warnings: string[] = []): ReviewResponse => ({ allowed: true, warnings });
 
 /** Builds the patch that sets these annotations. An undefined value removes an annotation. */
 export function annotationPatch(
@@ -193,7 +200,10 @@ export function warningsOf(problems: readonly Problem[]): string[] {
 }
 
 /** Builds the AdmissionReview to send back. */
-export function answer({ uid, kind, object, oldObject }: ReviewRequest, response: ReviewResponse): object {
+export function buildAdmissionReview(
+  { uid, kind, object, oldObject }: ReviewRequest,
+  response: ReviewResponse,
+): object {
   const { warnings } = response;
   const shown = warnings.slice(0, MAX_WARNINGS).map((text) => clip(oneLine(text), MAX_WARNING));
   if (warnings.length > shown.length) shown.push(`and ${warnings.length - shown.length} more warnings`);

@@ -1,15 +1,15 @@
 import { KubeError } from '../../kube/error.js';
-import { createQueue } from './queue.js';
+import { createWorkQueue } from './queue.js';
 import type { WorkQueue } from './queue.js';
-import type { Work } from './row.js';
+import type { Reconciler } from './row.js';
 import type { Services } from './services.js';
 
 const BACKOFF = { minMs: 100, maxMs: 60_000 };
 
 /** Creates a controller's work queue. Different objects are reconciled concurrently, and each object sequentially. */
-export function createRowQueue(
+export function createControllerQueue(
   kind: string,
-  work: Pick<Work, 'logFields' | 'rank' | 'reconcile'>,
+  reconciler: Pick<Reconciler, 'logFields' | 'rank' | 'reconcile'>,
   {
     config,
     log,
@@ -17,19 +17,19 @@ export function createRowQueue(
     mutex,
   }: Pick<Services, 'log' | 'metrics' | 'mutex'> & { config: { concurrency: number } },
 ): WorkQueue {
-  const queue = createQueue({
+  const queue = createWorkQueue({
     concurrency: config.concurrency,
     backoff: BACKOFF,
     atLeastMs: (error) => (error instanceof KubeError ? error.retryAfterMs : undefined),
-    ...(work.rank !== undefined && { rank: work.rank.bind(work) }),
+    ...(reconciler.rank !== undefined && { rank: reconciler.rank.bind(reconciler) }),
     handle: (key) => {
       const stop = metrics.reconcile.startTimer({ kind });
-      return mutex.run(`${kind} ${key}`, () => work.reconcile(key)).finally(stop);
+      return mutex.run(`${kind} ${key}`, () => reconciler.reconcile(key)).finally(stop);
     },
     onError: (key, error, attempt) => {
       metrics.errors.inc({ kind });
       log.warn(
-        { kind, object: key, ...work.logFields?.(key), attempt, err: error },
+        { kind, object: key, ...reconciler.logFields?.(key), attempt, err: error },
         'reconcile failed; retrying',
       );
     },

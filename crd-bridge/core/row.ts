@@ -4,17 +4,17 @@
  */
 import type { Cacheable, Change, Informer } from '../../kube/informer.js';
 import type { ReviewRequest, ReviewResponse } from './review.js';
-import type { MirrorRow } from './mirror-endpoint.js';
+import type { MirrorHandler } from './mirror-endpoint.js';
 import type { QueueRank, WorkQueue } from './queue.js';
 
 /** Enqueues a controller's keys when something changes. */
-export interface Wake {
+export interface WatchHandler {
   /** Called with the controller's queue once all caches are synced. */
   connect(queue: Pick<WorkQueue, 'add' | 'addAfter'>): void;
 }
 
 /** Reconciles a controller's objects by their `namespace/name` key. */
-export interface Work {
+export interface Reconciler {
   /**
    * Reconciles an object. Level-triggered: the same call repairs any state that a crash left behind.
    *
@@ -25,9 +25,9 @@ export interface Work {
   rank?(key: string): QueueRank;
   /** Extra log fields for a key. */
   logFields?(key: string): Readonly<Record<string, string>>;
-  wakes: readonly Wake[];
+  watches: readonly WatchHandler[];
   /** The keys to enqueue on a resync: those that may need work although nothing has changed. */
-  due(): string[];
+  resyncKeys(): string[];
   /** Called once at shutdown, to stop anything that the controller started itself. */
   stop?(): Promise<void>;
 }
@@ -47,7 +47,7 @@ export interface KindReview {
 }
 
 /** Everything that the bridge runs for one kind. */
-export interface Row {
+export interface Controller {
   readonly cache: Informer;
   /**
    * The queue's name in logs and metrics. Defaults to the kind. Set it if another API group has a kind with the same
@@ -55,9 +55,9 @@ export interface Row {
    */
   readonly name?: string;
   /** Absent if the objects are only read by other controllers. */
-  readonly work?: Work;
+  readonly reconciler?: Reconciler;
   /** Absent if no run updates objects of this kind. */
-  readonly mirror?: MirrorRow;
+  readonly mirror?: MirrorHandler;
   /** Additional activities on the bridge's task queue, by name. */
   readonly activities?: object;
   readonly sweeps?: readonly Sweep[];
@@ -71,11 +71,11 @@ export interface Row {
  *
  * @param options.afterMs delay before the keys are enqueued (default none)
  */
-export function wakeOn<T extends Cacheable>(
+export function enqueueOn<T extends Cacheable>(
   informer: Informer<T>,
   keys: (change: Change<T>) => Iterable<string>,
   options: { afterMs?: number } = {},
-): Wake {
+): WatchHandler {
   const { afterMs } = options;
   return {
     connect(queue) {
@@ -89,7 +89,7 @@ export function wakeOn<T extends Cacheable>(
   };
 }
 
-export function objectOf<T extends Cacheable>(cache: Informer<T>, key: string): T | undefined {
+export function getCachedObject<T extends Cacheable>(cache: Informer<T>, key: string): T | undefined {
   const [namespace = '', name = ''] = key.split('/');
   return cache.get(namespace, name);
 }

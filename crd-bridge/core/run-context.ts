@@ -1,14 +1,14 @@
 import type { RunDescription } from '../../client/runs/runs.js';
 import type { Cacheable } from '../../kube/informer.js';
-import type { RunControllerOptions } from './run-controller-options.js';
-import { isElsewhere } from './temporal-identity.js';
+import type { RunReconcilerOptions } from './run-controller-options.js';
+import { isInOtherTemporal } from './temporal-identity.js';
 import type { TemporalIdentity } from './temporal-identity.js';
 import type { RunView } from './kind.js';
 
 /** In-memory state of an object between reconciles. Losing it costs an extra call but never causes a wrong step. */
-export interface Memory {
+export interface RunMemory {
   /** When to describe the run next. */
-  lookAt: number;
+  describeAt: number;
   /** The kinds of cancel that were already sent. */
   cancelled: Set<string>;
   /** Deliveries that were already accepted. The run handles each only once, so resending is harmless. */
@@ -22,19 +22,19 @@ export interface Memory {
   /** When this replica first saw that another one may be starting the run. */
   startingSince?: number;
   /** When this replica began to wait for another one to start the run, and whether that start was under way. */
-  left?: { since: number; goesOn: boolean };
+  left?: { since: number; isContinuation: boolean };
   /** When the object began to wait for a slot in the start limiter. */
   waitingSince?: number;
   /** Whether the status already reports the wait. */
-  waitingSaid?: true;
+  isWaitReported?: true;
   /** When the current series of failed reconciles began. */
   failingSince?: number;
 }
 
 /** State shared by the steps of a run reconciler. */
-export interface RunContext<T extends Cacheable> extends RunControllerOptions<T> {
+export interface RunContext<T extends Cacheable> extends RunReconcilerOptions<T> {
   now: () => number;
-  memoryOf: (object: T) => Memory;
+  memoryOf: (object: T) => RunMemory;
   /** Drops an object's in-memory state. Its status is unchanged. */
   forget: (uid: string) => void;
 }
@@ -44,7 +44,7 @@ export const POLL_WHILE_DELETING_MS = 2_000;
 /** Reconcile interval for an object that another replica may be starting. */
 export const POLL_WHILE_STARTING_MS = 1_000;
 /** Longer than a start can take after it has acquired the lock, because Temporal calls time out after 10 s. */
-const START_SETTLES_MS = 15_000;
+const MAX_START_MS = 15_000;
 
 /** Call this only after Temporal has reported that there is no run. */
 export async function mayBeStarting<T extends Cacheable>(
@@ -57,20 +57,20 @@ export async function mayBeStarting<T extends Cacheable>(
     return false;
   }
   memory.startingSince ??= now();
-  return now() - memory.startingSince < START_SETTLES_MS;
+  return now() - memory.startingSince < MAX_START_MS;
 }
 
 /**
  * If the run was started in another Temporal, its absence from the connected one proves nothing. The object ends only
  * when a user declares the other Temporal permanently lost (S5.61).
  */
-export async function isMismatched<T extends Cacheable>(
+export async function handleTemporalMismatch<T extends Cacheable>(
   { kind }: RunContext<T>,
   object: T,
   { run, isTemporalLost }: RunView,
   connected: TemporalIdentity,
 ): Promise<boolean> {
-  if (!isElsewhere(run, connected)) return false;
+  if (!isInOtherTemporal(run, connected)) return false;
   if (isTemporalLost === true) await kind.lost(object);
   else await kind.mismatch(object, connected);
   return true;
@@ -80,7 +80,7 @@ export async function isMismatched<T extends Cacheable>(
  * Describes the object's recorded run, or its reset. After a run has ended, any client can start another workflow with
  * the same ID. Such a workflow is ignored.
  */
-export async function describeRun<T extends Cacheable>(
+export async function describeRecordedRun<T extends Cacheable>(
   { kind, log, runs }: Pick<RunContext<T>, 'kind' | 'log' | 'runs'>,
   object: T,
   { workflowId, runId }: { workflowId: string; runId?: string },
@@ -109,6 +109,6 @@ export async function terminateRun<T extends Cacheable>(
   if (memory.cancelled.has('terminate')) return;
   const sent = await runs.terminate(workflowId, reason);
   memory.cancelled.add('terminate');
-  memory.lookAt = 0;
+  memory.describeAt = 0;
   log.warn({ ...kind.logFields(object), workflowId, sent, reason }, 'run terminated');
 }

@@ -2,13 +2,13 @@ import { describe, expect, it } from 'vitest';
 import type { RunDescription, Runs } from '../../client/runs/runs.js';
 import type { Cacheable } from '../../kube/informer.js';
 import type { Delivery, RunKind, RunView, StartDecision } from './kind.js';
-import { createRunController } from './run-controller.js';
-import { createStartRoom } from './start-room.js';
+import { createRunReconciler } from './run-controller.js';
+import { createStartLimiter } from './start-room.js';
 
 const OPEN: RunView = {
   ended: false,
-  goesOn: false,
-  spoken: false,
+  isContinuation: false,
+  hasReported: false,
   cancelKnown: false,
   deliveries: [],
   deleting: false,
@@ -38,7 +38,7 @@ function setup(view: Partial<RunView> = {}) {
     decision: undefined as StartDecision | undefined,
     refusal: undefined as Error | undefined,
   };
-  const note =
+  const recordCall =
     (name: string) =>
     (...args: unknown[]) => {
       world.calls.push([name, ...args.slice(1).filter((arg) => typeof arg === 'string')].join(' '));
@@ -58,27 +58,27 @@ function setup(view: Partial<RunView> = {}) {
       return Promise.resolve(
         world.decision ?? {
           kind: 'start',
-          prepared: { start, adopt: () => Promise.resolve(world.isOwn), record: note('record') },
+          prepared: { start, adopt: () => Promise.resolve(world.isOwn), record: recordCall('record') },
         },
       );
     },
     isStarting: () => Promise.resolve(world.starting),
-    cancelBeforeStart: note('cancelBeforeStart'),
+    cancelBeforeStart: recordCall('cancelBeforeStart'),
     alive: async () => {
-      await note('alive')();
+      await recordCall('alive')();
       return world.again;
     },
-    held: note('held'),
+    held: recordCall('held'),
     closed: async () => {
-      await note('closed')();
+      await recordCall('closed')();
       return world.stillActing;
     },
-    lost: note('lost'),
-    mismatch: note('mismatch'),
-    blocked: note('blocked'),
-    beforeRelease: note('beforeRelease'),
-    disown: note('disown'),
-    release: note('release'),
+    lost: recordCall('lost'),
+    mismatch: recordCall('mismatch'),
+    blocked: recordCall('blocked'),
+    beforeRelease: recordCall('beforeRelease'),
+    disown: recordCall('disown'),
+    release: recordCall('release'),
   };
   const start = () => {
     world.calls.push('start');
@@ -86,8 +86,8 @@ function setup(view: Partial<RunView> = {}) {
     world.run ??= running;
     return Promise.resolve({ kind: 'started' as const, runId: 'r' });
   };
-  const runs: Pick<Runs, 'describe' | 'signalCancel' | 'terminate' | 'where'> = {
-    where: () => Promise.resolve(world.where),
+  const runs: Pick<Runs, 'describe' | 'signalCancel' | 'terminate' | 'readIdentity'> = {
+    readIdentity: () => Promise.resolve(world.where),
     describe: (_, { runId } = {}) => {
       world.calls.push('describe');
       if (runId !== undefined) return Promise.resolve(world.recorded);
@@ -104,18 +104,18 @@ function setup(view: Partial<RunView> = {}) {
       return Promise.resolve(world.run?.state === 'Running' ? 'accepted' : 'notRunning');
     },
   };
-  const silent = (): void => undefined;
-  const woken: string[] = [];
-  const room = createStartRoom({ places: 1, holdMs: 60_000, wake: (key) => woken.push(key) });
-  const controller = createRunController({
+  const noop = (): void => undefined;
+  const enqueued: string[] = [];
+  const limiter = createStartLimiter({ maxSlots: 1, holdMs: 60_000, enqueue: (key) => enqueued.push(key) });
+  const controller = createRunReconciler({
     kind,
     runs: runs,
     temporal: { clusterId: 'this', namespaceId: 'here' },
-    times: { silenceMs: 60_000, firstLookMs: 30_000, deleteWaitMs: 120_000 },
-    log: { debug: silent, info: silent, warn: silent, error: silent },
-    onStart: silent,
-    room,
-    mayBegin: () => world.mayBegin,
+    times: { silenceMs: 60_000, firstDescribeMs: 30_000, deleteWaitMs: 120_000 },
+    log: { debug: noop, info: noop, warn: noop, error: noop },
+    onStart: noop,
+    limiter,
+    canStart: () => world.mayBegin,
     isFirst: () => world.isFirst,
     now: () => world.now,
   });
@@ -124,7 +124,7 @@ function setup(view: Partial<RunView> = {}) {
     const after = await controller.reconcile(object);
     return { after, calls: [...world.calls] };
   };
-  return { world, controller, reconcile, room, woken };
+  return { world, controller, reconcile, room: limiter, woken: enqueued };
 }
 
 const running: RunDescription = {
@@ -163,16 +163,16 @@ describe('an error or delay that blocks an object [S5.7]', () => {
 
   it('is reported as WaitingForTurn after four seconds in the start queue [S5.16]', async () => {
     const { world, reconcile, room } = setup();
-    room.enter('another', 'ns/another');
+    room.acquire('another', 'ns/another');
     expect(await reconcile()).toEqual({ after: 4_000, calls: [] });
     world.now += 4_000;
     const { after, calls } = await reconcile();
     expect(after).toBeUndefined();
     expect(calls).toEqual([expect.stringMatching(/^held WaitingForTurn 1 objects are queued/)]);
     // The controller's own status write enqueues the object again, after the number of waiters has changed.
-    room.enter('third', 'ns/third');
+    room.acquire('third', 'ns/third');
     expect(await reconcile()).toEqual({ after: undefined, calls: [] });
-    room.leave('another');
+    room.release('another');
     expect((await reconcile()).calls).toEqual(['prepareStart', 'start', 'record']);
   });
 });
@@ -199,16 +199,16 @@ describe('an object without a run', () => {
     const { world, reconcile, room } = setup();
     world.isFirst = false;
     expect(await reconcile()).toEqual({ after: 2_000, calls: [] });
-    room.enter('another', 'ns/another');
+    room.acquire('another', 'ns/another');
     world.now += 10_000;
     expect(await reconcile()).toEqual({ after: 2_000, calls: [] });
     expect(room.waiting).toBe(0);
-    room.leave('another');
+    room.release('another');
     expect((await reconcile()).calls).toEqual(['prepareStart', 'start', 'record']);
   });
 
   it('is left for two seconds to the bridge that is already starting it [S6.26]', async () => {
-    const { world, reconcile } = setup({ goesOn: true });
+    const { world, reconcile } = setup({ isContinuation: true });
     world.isFirst = false;
     expect(await reconcile()).toEqual({ after: 2_000, calls: [] });
     world.now += 2_000;
@@ -247,37 +247,37 @@ describe('an object without a run', () => {
   });
 
   it('waits while too many runs are not yet picked up, and starts when a slot is freed [S5.16] [S6.13]', async () => {
-    const { reconcile, room, woken } = setup();
-    room.enter('another', 'ns/another');
+    const { reconcile, room, woken: enqueued } = setup();
+    room.acquire('another', 'ns/another');
     expect(await reconcile()).toEqual({ after: 4_000, calls: [] });
-    room.leave('another');
-    expect(woken).toEqual(['ns/o']);
+    room.release('another');
+    expect(enqueued).toEqual(['ns/o']);
     expect((await reconcile()).calls).toEqual(['prepareStart', 'start', 'record']);
   });
 
   it('is canceled immediately while waiting, and leaves the start queue [S5.16] [S6.13]', async () => {
-    const { world, reconcile, room, woken } = setup();
-    room.enter('another', 'ns/another');
+    const { world, reconcile, room, woken: enqueued } = setup();
+    room.acquire('another', 'ns/another');
     await reconcile();
     world.view = { ...world.view, cancel: { via: 'Annotation' } };
     expect((await reconcile()).calls).toEqual(['describe', 'cancelBeforeStart']);
-    room.leave('another');
-    expect(woken).toEqual([]);
+    room.release('another');
+    expect(enqueued).toEqual([]);
   });
 
   it('holds its slot until its run reports, shows progress or ends, and does not stay queued after an error', async () => {
-    for (const [view, tells] of [
+    for (const [view, isNotified] of [
       [recorded, true],
-      [{ ...recorded, spoken: true }, false],
+      [{ ...recorded, hasReported: true }, false],
       [{ ...recorded, ended: true }, false],
     ] as const) {
       const { world, controller, reconcile, room } = setup();
       await reconcile();
       world.view = { ...world.view, ...view };
-      expect(room.enter('next', 'ns/next')).toBe(false);
-      if (tells) controller.heard('u');
+      expect(room.acquire('next', 'ns/next')).toBe(false);
+      if (isNotified) controller.noteUpdate('u');
       else await reconcile();
-      expect(room.enter('next', 'ns/next')).toBe(true);
+      expect(room.acquire('next', 'ns/next')).toBe(true);
     }
     const { world, reconcile, room } = setup({ cancel: {} });
     world.unreachable = true;
@@ -290,13 +290,13 @@ describe('an object without a run', () => {
       const { world, reconcile, room } = setup();
       world.decision = decision;
       await reconcile();
-      expect(room.enter('next', 'ns/next')).toBe(true);
+      expect(room.acquire('next', 'ns/next')).toBe(true);
     }
   });
 
   it('bypasses the start limiter if it belongs to an ongoing run', async () => {
-    const { reconcile, room } = setup({ goesOn: true });
-    room.enter('another', 'ns/another');
+    const { reconcile, room } = setup({ isContinuation: true });
+    room.acquire('another', 'ns/another');
     expect((await reconcile()).calls).toEqual(['prepareStart', 'start', 'record']);
   });
 
@@ -366,7 +366,7 @@ describe('an object with a run', () => {
     expect(await reconcile()).toEqual({ after: 60_000, calls: ['describe', 'alive'] });
     world.now += 59_000;
     expect(await reconcile()).toEqual({ after: 1000, calls: [] });
-    controller.heard('u');
+    controller.noteUpdate('u');
     world.now += 59_000;
     expect((await reconcile()).calls).toEqual([]);
     world.now += 1000;
@@ -386,7 +386,7 @@ describe('an object with a run', () => {
     world.run = { ...running, state: 'Terminated' };
     world.stillActing = 2000;
     expect(await reconcile()).toEqual({ after: 2000, calls: ['describe', 'closed'] });
-    controller.heard('u');
+    controller.noteUpdate('u');
     world.now += 2000;
     expect((await reconcile()).calls).toEqual(['describe', 'closed']);
     const deleted = setup({ ...recorded, deleting: true });
@@ -430,9 +430,9 @@ describe('an object with a run', () => {
     } as const;
     expect((await setup(elsewhere).reconcile()).calls).toEqual(['lost']);
     expect((await setup({ ...elsewhere, deleting: true }).reconcile()).calls).toEqual(['lost']);
-    const anew = setup({ ...recorded, cancel, isTemporalLost });
-    anew.world.where = { clusterId: 'this', namespaceId: 'new' };
-    expect((await anew.reconcile()).calls).toEqual(['signal Annotation', 'describe', 'lost']);
+    const replaced = setup({ ...recorded, cancel, isTemporalLost });
+    replaced.world.where = { clusterId: 'this', namespaceId: 'new' };
+    expect((await replaced.reconcile()).calls).toEqual(['signal Annotation', 'describe', 'lost']);
     const here = setup({ ...recorded, cancel, isTemporalLost });
     here.world.run = running;
     expect((await here.reconcile()).calls).toEqual(['signal Annotation', 'describe', 'alive']);

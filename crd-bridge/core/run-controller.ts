@@ -1,13 +1,13 @@
 import type { Cacheable } from '../../kube/informer.js';
-import { removeRun } from './run-removal.js';
-import type { Memory, RunContext } from './run-context.js';
-import type { RunControllerOptions } from './run-controller-options.js';
+import { finalizeRun } from './run-removal.js';
+import type { RunMemory, RunContext } from './run-context.js';
+import type { RunReconcilerOptions } from './run-controller-options.js';
 import { followRun } from './run-follow.js';
 import { startRun } from './run-start.js';
-import { troubleOf } from './trouble.js';
+import { describeReconcileError } from './trouble.js';
 
 /** Reconciles the objects of one kind with their runs. */
-export interface RunController<T extends Cacheable> {
+export interface RunReconciler<T extends Cacheable> {
   /**
    * Performs the next step for an object. Level-triggered: the same call repairs any state that a crash left behind.
    *
@@ -15,13 +15,13 @@ export interface RunController<T extends Cacheable> {
    */
   reconcile(object: T): Promise<number | undefined>;
   /** Called when a run has sent an update. */
-  heard(uid: string): void;
+  noteUpdate(uid: string): void;
   /** Drops an object's in-memory state. Its status is unchanged. */
   forget(uid: string): void;
 }
 
 /** A failure that clears within this time is not reported in the status. */
-const TELL_FAILURE_MS = 1_000;
+const REPORT_FAILURE_AFTER_MS = 1_000;
 
 /**
  * The order of the steps, and what a crash between two of them leaves behind:
@@ -47,12 +47,12 @@ const TELL_FAILURE_MS = 1_000;
  * | between lock and start | a lock without a run | nothing changes, and it polls until the run exists. After 15 s it assumes that the start has died. If the start does continue, it finds the object ended when it records the run, and cancels the run |
  * | after the start | the run | the run is cancelled; whichever replica comes first records it |
  */
-export function createRunController<T extends Cacheable>(options: RunControllerOptions<T>): RunController<T> {
-  const { room, times } = options;
+export function createRunReconciler<T extends Cacheable>(options: RunReconcilerOptions<T>): RunReconciler<T> {
+  const { limiter, times } = options;
   const now = options.now ?? Date.now;
-  const memories = new Map<string, Memory>();
+  const memories = new Map<string, RunMemory>();
   const forget = (uid: string): void => {
-    room.leave(uid);
+    limiter.release(uid);
     memories.delete(uid);
   };
   const context: RunContext<T> = {
@@ -62,7 +62,7 @@ export function createRunController<T extends Cacheable>(options: RunControllerO
     memoryOf(object) {
       const uid = object.metadata.uid ?? '';
       // A run older than this process is described immediately, because it may have ended in the meantime.
-      const memory = memories.get(uid) ?? { lookAt: 0, cancelled: new Set(), delivered: new Set() };
+      const memory = memories.get(uid) ?? { describeAt: 0, cancelled: new Set(), delivered: new Set() };
       memories.set(uid, memory);
       return memory;
     },
@@ -71,47 +71,47 @@ export function createRunController<T extends Cacheable>(options: RunControllerO
   return {
     async reconcile(object) {
       try {
-        const again = await advance(context, object);
+        const requeueMs = await advance(context, object);
         delete memories.get(object.metadata.uid ?? '')?.failingSince;
-        return again;
+        return requeueMs;
       } catch (error) {
-        await tell(context, object, error);
+        await reportFailure(context, object, error);
         throw error;
       }
     },
-    heard(uid) {
-      room.takenUp(uid);
+    noteUpdate(uid) {
+      limiter.markPickedUp(uid);
       const memory = memories.get(uid);
-      if (memory !== undefined && memory.isSettling !== true) memory.lookAt = now() + times.silenceMs;
+      if (memory !== undefined && memory.isSettling !== true) memory.describeAt = now() + times.silenceMs;
     },
     forget,
   };
 }
 
 /** Reports a reconcile failure in the status, not only in the log (S5.7). */
-async function tell<T extends Cacheable>(
+async function reportFailure<T extends Cacheable>(
   { kind, memoryOf, now }: RunContext<T>,
   object: T,
   error: unknown,
 ): Promise<void> {
   const memory = memoryOf(object);
   memory.failingSince ??= now();
-  if (now() - memory.failingSince < TELL_FAILURE_MS) return;
-  const { reason, message } = troubleOf(error);
-  const telling = kind.view(object).deleting
+  if (now() - memory.failingSince < REPORT_FAILURE_AFTER_MS) return;
+  const { reason, message } = describeReconcileError(error);
+  const reporting = kind.view(object).deleting
     ? kind.blocked(object, reason, message)
     : kind.held(object, reason, message);
   // If this write fails too, the original error takes precedence.
-  await telling.catch(() => undefined);
+  await reporting.catch(() => undefined);
 }
 
 async function advance<T extends Cacheable>(context: RunContext<T>, object: T): Promise<number | undefined> {
-  const { kind, room } = context;
+  const { kind, limiter } = context;
   const view = kind.view(object);
-  const mayBegin = context.mayBegin?.() ?? true;
-  if (!mayBegin && view.run === undefined && !(view.deleting && view.held)) return undefined;
-  if (view.deleting || view.cancel !== undefined) room.giveUp(object.metadata.uid ?? '');
-  if (view.deleting) return removeRun(context, object, view);
+  const canStart = context.canStart?.() ?? true;
+  if (!canStart && view.run === undefined && !(view.deleting && view.held)) return undefined;
+  if (view.deleting || view.cancel !== undefined) limiter.stopWaiting(object.metadata.uid ?? '');
+  if (view.deleting) return finalizeRun(context, object, view);
   if (view.ended) {
     if (view.inherited) await kind.disown(object);
     context.forget(object.metadata.uid ?? '');

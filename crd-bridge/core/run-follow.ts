@@ -1,6 +1,6 @@
 import type { Cacheable } from '../../kube/informer.js';
 import type { RunView } from './kind.js';
-import { describeRun, isMismatched, terminateRun } from './run-context.js';
+import { describeRecordedRun, handleTemporalMismatch, terminateRun } from './run-context.js';
 import type { RunContext } from './run-context.js';
 
 /** Follows a started run: delivers pending messages, and describes the run when it has sent no update for a while. */
@@ -9,34 +9,35 @@ export async function followRun<T extends Cacheable>(
   object: T,
   view: RunView,
 ): Promise<number | undefined> {
-  const { kind, memoryOf, now, room, runs, times } = context;
+  const { kind, memoryOf, now, limiter, runs, times } = context;
   const { run } = view;
   if (run === undefined) return undefined;
   const memory = memoryOf(object);
-  if (view.spoken) room.takenUp(object.metadata.uid ?? '');
-  if (await isMismatched(context, object, view, context.temporal)) return times.silenceMs;
+  if (view.hasReported) limiter.markPickedUp(object.metadata.uid ?? '');
+  if (await handleTemporalMismatch(context, object, view, context.temporal)) return times.silenceMs;
   await deliver(context, object, { ...view, run });
-  const wait = memory.lookAt - now();
+  const wait = memory.describeAt - now();
   if (wait > 0) return wait;
-  const found = await describeRun(context, object, run, { withStages: true });
+  const found = await describeRecordedRun(context, object, run, { withStages: true });
   if (found === undefined) {
-    if (await isMismatched(context, object, view, await runs.where())) return times.silenceMs;
+    if (await handleTemporalMismatch(context, object, view, await runs.readIdentity()))
+      return times.silenceMs;
     await kind.lost(object);
   } else if (found.state !== 'Running') {
-    const again = await kind.closed(object, found);
-    if (again !== undefined) {
+    const requeueMs = await kind.closed(object, found);
+    if (requeueMs !== undefined) {
       memory.isSettling = true;
-      memory.lookAt = now() + again;
-      return again;
+      memory.describeAt = now() + requeueMs;
+      return requeueMs;
     }
   } else {
-    const again = await kind.alive(object, found);
-    if (again !== undefined) {
-      memory.lookAt = now() + again;
-      return again;
+    const requeueMs = await kind.alive(object, found);
+    if (requeueMs !== undefined) {
+      memory.describeAt = now() + requeueMs;
+      return requeueMs;
     }
   }
-  memory.lookAt = now() + times.silenceMs;
+  memory.describeAt = now() + times.silenceMs;
   return times.silenceMs;
 }
 
@@ -53,7 +54,7 @@ async function deliver<T extends Cacheable>(
     const sent = await runs.signalCancel(run.workflowId, cancel);
     memory.cancelled.add('cancel');
     log.info({ ...kind.logFields(object), workflowId: run.workflowId, sent }, 'cancel sent');
-    if (sent === 'notRunning') memory.lookAt = 0;
+    if (sent === 'notRunning') memory.describeAt = 0;
   }
   await deliverMessages(context, object, { run, deliveries });
 }

@@ -3,8 +3,8 @@ import type { RunDescription } from '../../client/runs/runs.js';
 import type { Cacheable } from '../../kube/informer.js';
 import type { ReleaseCause, RunView } from './kind.js';
 import {
-  describeRun,
-  isMismatched,
+  describeRecordedRun,
+  handleTemporalMismatch,
   mayBeStarting,
   POLL_WHILE_DELETING_MS,
   POLL_WHILE_STARTING_MS,
@@ -14,7 +14,7 @@ import type { RunContext } from './run-context.js';
 import { deliverMessages } from './run-follow.js';
 
 /** Handles a deleted object: cancels its run, waits for the run to end, and then removes the finalizer. */
-export async function removeRun<T extends Cacheable>(
+export async function finalizeRun<T extends Cacheable>(
   context: RunContext<T>,
   object: T,
   view: RunView,
@@ -24,25 +24,25 @@ export async function removeRun<T extends Cacheable>(
     await kind.release(object);
     return undefined;
   }
-  const letGo = async (cause: ReleaseCause): Promise<undefined> => {
+  const release = async (cause: ReleaseCause): Promise<undefined> => {
     await kind.beforeRelease(object, cause);
     await kind.release(object);
     log.info({ ...kind.logFields(object), cause }, 'finalizer removed');
     return undefined;
   };
   if (view.ended) {
-    if (view.needed === undefined || view.forceRelease) return letGo('ended');
+    if (view.needed === undefined || view.forceRelease) return release('ended');
     await kind.blocked(object, view.needed.reason, view.needed.message);
     return POLL_WHILE_DELETING_MS;
   }
-  if (view.forceRelease) return letGo('forced');
+  if (view.forceRelease) return release('forced');
   const workflowId = view.run?.workflowId ?? kind.workflowId(object);
-  if (await isMismatched(context, object, view, context.temporal)) return times.silenceMs;
+  if (await handleTemporalMismatch(context, object, view, context.temporal)) return times.silenceMs;
   const memory = memoryOf(object);
   let found: RunDescription | undefined;
   try {
     if (view.terminate !== undefined) await terminateRun(context, object, workflowId, view.terminate);
-    found = await describeRun(context, object, view.run ?? { workflowId });
+    found = await describeRecordedRun(context, object, view.run ?? { workflowId });
     if (found?.state === 'Running' && memory.deleteAcceptedAt === undefined) {
       const sent = await runs.signalCancel(workflowId, {
         via: 'Delete',
@@ -62,19 +62,19 @@ export async function removeRun<T extends Cacheable>(
   }
   if (found === undefined) {
     if (view.run !== undefined) {
-      return (await isMismatched(context, object, view, await runs.where()))
+      return (await handleTemporalMismatch(context, object, view, await runs.readIdentity()))
         ? times.silenceMs
-        : letGo('lost');
+        : release('lost');
     }
-    return (await mayBeStarting(context, object)) ? POLL_WHILE_STARTING_MS : letGo('neverStarted');
+    return (await mayBeStarting(context, object)) ? POLL_WHILE_STARTING_MS : release('neverStarted');
   }
   if (found.state !== 'Running') {
     // A run that was started but never recorded has no status to write its result to.
-    const again = view.run === undefined ? undefined : await kind.closed(object, found);
-    return again ?? letGo('ended');
+    const requeueMs = view.run === undefined ? undefined : await kind.closed(object, found);
+    return requeueMs ?? release('ended');
   }
   if (memory.deleteAcceptedAt !== undefined && now() - memory.deleteAcceptedAt >= times.deleteWaitMs) {
-    return letGo('late');
+    return release('late');
   }
   return POLL_WHILE_DELETING_MS;
 }

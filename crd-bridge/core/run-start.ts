@@ -9,7 +9,7 @@ import { keyOf } from './object-ref.js';
 import type { RunContext } from './run-context.js';
 
 /** After this long, the status reports why a start is waiting (S5.7). */
-const TELL_AFTER_MS = 4_000;
+const REPORT_AFTER_MS = 4_000;
 
 /**
  * Starts the run of an object that has none, or waits for a slot.
@@ -21,10 +21,10 @@ export async function startRun<T extends Cacheable>(
   object: T,
   view: RunView,
 ): Promise<number | undefined> {
-  const { kind, memoryOf, room, runs } = context;
+  const { kind, memoryOf, limiter, runs } = context;
   const workflowId = kind.workflowId(object);
-  let goesOn = view.goesOn;
-  if (view.cancel !== undefined && (await kind.isCancelVouched?.(object)) !== false) {
+  let isContinuation = view.isContinuation;
+  if (view.cancel !== undefined && (await kind.isCancelVerified?.(object)) !== false) {
     // The status may lag behind an interrupted start. Only Temporal can confirm that no run exists.
     const found = await runs.describe(workflowId);
     if (found === undefined) {
@@ -32,74 +32,74 @@ export async function startRun<T extends Cacheable>(
       // Requeue in either case. Reconciling a finished object costs nothing.
       return POLL_WHILE_STARTING_MS;
     }
-    goesOn = true;
+    isContinuation = true;
   }
   const uid = object.metadata.uid ?? '';
   if (context.isFirst?.(uid) === false) {
-    const left = waitForOther(context, object, goesOn);
-    if (left > 0) return left;
+    const remainingMs = waitForPeer(context, object, isContinuation);
+    if (remainingMs > 0) return remainingMs;
     // In a burst, the other replica is busy rather than dead. If the object were queued here too, both replicas would
     // start it at the same moment.
-    if (!goesOn && !room.hasRoomFor(uid)) return OTHERS_TURN_MS;
+    if (!isContinuation && !limiter.hasSlotFor(uid)) return PEER_TURN_MS;
   }
-  if (!goesOn && !room.enter(uid, keyOf(object))) return awaitTurn(context, object);
+  if (!isContinuation && !limiter.acquire(uid, keyOf(object))) return waitForSlot(context, object);
   const memory = memoryOf(object);
   delete memory.waitingSince;
-  delete memory.waitingSaid;
-  return whileTelling(context, object, () => begin(context, object, workflowId));
+  delete memory.isWaitReported;
+  return reportIfSlow(context, object, () => begin(context, object, workflowId));
 }
 
 /** How long to leave a start to the replica that goes first. */
-const OTHERS_TURN_MS = 2_000;
+const PEER_TURN_MS = 2_000;
 
 /** @returns the other replica's remaining time in milliseconds. It gets one period to begin and another to finish. */
-function waitForOther<T extends Cacheable>(
+function waitForPeer<T extends Cacheable>(
   { memoryOf, now }: RunContext<T>,
   object: T,
-  goesOn: boolean,
+  isContinuation: boolean,
 ): number {
   const memory = memoryOf(object);
-  if (memory.left?.goesOn !== goesOn) memory.left = { since: now(), goesOn };
-  return memory.left.since + OTHERS_TURN_MS - now();
+  if (memory.left?.isContinuation !== isContinuation) memory.left = { since: now(), isContinuation };
+  return memory.left.since + PEER_TURN_MS - now();
 }
 
 /** The start limiter enqueues the object when a slot is free. Until then, the status reports the wait. */
-async function awaitTurn<T extends Cacheable>(
-  { kind, memoryOf, now, room }: RunContext<T>,
+async function waitForSlot<T extends Cacheable>(
+  { kind, memoryOf, now, limiter }: RunContext<T>,
   object: T,
 ): Promise<number | undefined> {
   const memory = memoryOf(object);
   memory.waitingSince ??= now();
-  const left = memory.waitingSince + TELL_AFTER_MS - now();
-  if (left > 0) return left;
+  const remainingMs = memory.waitingSince + REPORT_AFTER_MS - now();
+  if (remainingMs > 0) return remainingMs;
   // Write only once: each write enqueues the object again, and the number of waiting objects has changed by then.
-  if (memory.waitingSaid === true) return undefined;
+  if (memory.isWaitReported === true) return undefined;
   await kind.held(
     object,
     'WaitingForTurn',
-    `${room.waiting} ${kind.words.several} are queued because workers have not picked up earlier runs yet; this one starts automatically and can be cancelled immediately`,
+    `${limiter.waiting} ${kind.words.several} are queued because workers have not picked up earlier runs yet; this one starts automatically and can be cancelled immediately`,
   );
-  memory.waitingSaid = true;
+  memory.isWaitReported = true;
   return undefined;
 }
 
 /** Reports in the status that a step is slow, such as a call to an unreachable Temporal, before the step times out. */
-async function whileTelling<T extends Cacheable, R>(
+async function reportIfSlow<T extends Cacheable, R>(
   { kind }: RunContext<T>,
   object: T,
   step: () => Promise<R>,
 ): Promise<R> {
-  let telling: Promise<void> | undefined;
+  let reporting: Promise<void> | undefined;
   const timer = setTimeout(() => {
-    telling = kind
+    reporting = kind
       .held(object, 'Starting', 'the start is slow: Temporal or the API server has not responded yet')
       .catch(() => undefined);
-  }, TELL_AFTER_MS);
+  }, REPORT_AFTER_MS);
   try {
     return await step();
   } finally {
     clearTimeout(timer);
-    await telling;
+    await reporting;
   }
 }
 
@@ -108,7 +108,7 @@ async function begin<T extends Cacheable>(
   object: T,
   workflowId: string,
 ): Promise<number | undefined> {
-  const { kind, room, tracing = NO_TRACING } = context;
+  const { kind, limiter, tracing = NO_TRACING } = context;
   const { annotations } = object.metadata;
   return tracing.inSpan(
     {
@@ -118,7 +118,7 @@ async function begin<T extends Cacheable>(
     },
     async (span) => {
       const decision = await kind.prepareStart(object);
-      if (decision.kind !== 'start') room.leave(object.metadata.uid ?? '');
+      if (decision.kind !== 'start') limiter.release(object.metadata.uid ?? '');
       switch (decision.kind) {
         case 'wait':
           // The start may be retried many times. Trace only the attempt that starts the run.
@@ -135,7 +135,7 @@ async function begin<T extends Cacheable>(
 }
 
 async function startPrepared<T extends Cacheable>(
-  { kind, log, memoryOf, now, onStart, room, runs, times }: RunContext<T>,
+  { kind, log, memoryOf, now, onStart, limiter, runs, times }: RunContext<T>,
   object: T,
   workflowId: string,
   prepared: PreparedRun,
@@ -146,12 +146,12 @@ async function startPrepared<T extends Cacheable>(
   if (found === undefined) throw new Error(`run ${workflowId} already existed but can no longer be found`);
   const { runId } = found;
   if ('workflowId' in found && !(await prepared.adopt(found))) {
-    room.leave(object.metadata.uid ?? '');
+    limiter.release(object.metadata.uid ?? '');
     return undefined;
   }
   await prepared.record({ workflowId, runId });
   log.info({ ...kind.logFields(object), workflowId, runId }, 'run started');
   const memory = memoryOf(object);
-  memory.lookAt = started.kind === 'started' ? now() + times.firstLookMs : 0;
-  return memory.lookAt - now();
+  memory.describeAt = started.kind === 'started' ? now() + times.firstDescribeMs : 0;
+  return memory.describeAt - now();
 }

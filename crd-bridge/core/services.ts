@@ -8,15 +8,15 @@ import { ownNamespace } from '../../kube/own-namespace.js';
 import type { Tracing } from '../../runtime/tracing/tracing.js';
 import type { BridgeConfig } from '../config.js';
 import { createCaches } from './caches.js';
-import type { CacheMaker, Caches } from './caches.js';
+import type { CacheFactory, Caches } from './caches.js';
 import { createEventRecorder } from './events.js';
 import type { EventRecorder } from './events.js';
-import type { Gate } from './gate.js';
+import type { StartGate } from './gate.js';
 import type { Log } from './log.js';
 import type { BridgeMetrics } from './metrics.js';
 import { createKeyedMutex } from './mutex.js';
 import type { KeyedMutex } from './mutex.js';
-import { startGate } from './start-gate.js';
+import { createStartGate } from './start-gate.js';
 import { createStatusWriter } from './status-writer.js';
 import { createPeers } from './peers.js';
 import type { Peers } from './peers.js';
@@ -50,7 +50,7 @@ export interface Services {
   /**
    * Closed while another controller would start the same work, or while the CRDs lack fields that the bridge writes.
    */
-  gate: Gate;
+  gate: StartGate;
   /** The other bridge replicas. */
   peers: Peers;
   /** Whether admission covers a namespace, so that the stamps in it can be trusted. */
@@ -58,7 +58,7 @@ export interface Services {
   /** Why the webhooks are not reviewing requests yet. Undefined if they are ready or disabled. */
   admissionMissing: () => string | undefined;
   /** Creates an informer cache. Call it while the controllers are being created: later caches are not started. */
-  cache: CacheMaker;
+  cache: CacheFactory;
 }
 
 export interface ServiceParts extends Pick<
@@ -97,7 +97,7 @@ export function createServices(
     writer: createStatusWriter(kube, metrics.onWrite),
     mutex,
     peers: createPeers({ kube, namespace: () => ownNamespace(config.namespace), log }),
-    gate: startGate({ config, kube, kinds, log }),
+    gate: createStartGate({ config, kube, kinds, log }),
     isAdmitted: (namespace) => unadmitted?.get(undefined, namespace) === undefined,
     admissionMissing,
     cache: caches.cache,

@@ -1,6 +1,6 @@
-export interface StartRoomOptions {
+export interface StartLimiterOptions {
   /** Maximum number of runs that are started but not yet picked up. */
-  places: number;
+  maxSlots: number;
   /** A run that no worker picks up loses its slot after this long, so that it does not block others. */
   holdMs: number;
   /** How long a run sends no update even if a worker picks it up immediately (default 0). */
@@ -8,7 +8,7 @@ export interface StartRoomOptions {
   /** The number of replicas that share the slots, because they all feed the same workers (default 1). */
   bridges?: () => number;
   /** Enqueues an object that has been given a slot. */
-  wake: (key: string) => void;
+  enqueue: (key: string) => void;
   now?: () => number;
 }
 
@@ -16,7 +16,7 @@ export interface StartRoomOptions {
  * The initial and minimum number of slots. A two-core worker starts this many runs in about three seconds, which is how
  * long a cancel then waits behind them.
  */
-const MIN_PLACES = 40;
+const MIN_SLOTS = 40;
 /** A run that is picked up within this time did not queue behind others. */
 const PROMPT_MS = 2000;
 const LATE_MS = 5000;
@@ -27,58 +27,58 @@ const LATE_MS = 5000;
  * their cancels, and cannot be reordered. The limit adapts to the pickup latency: each prompt pickup adds a slot, and
  * each late one removes 5% of the slots.
  */
-export interface StartRoom {
+export interface StartLimiter {
   /**
    * Acquires a slot for an object's run, or keeps the one it has. Returns false if none is free. The object then waits
    * in FIFO order and is enqueued once it has a slot.
    */
-  enter(uid: string, key: string): boolean;
+  acquire(uid: string, key: string): boolean;
   /** A worker has picked up the run. Its slot goes to the next waiting object. */
-  takenUp(uid: string): void;
+  markPickedUp(uid: string): void;
   /** Frees the slot of a run that has ended or was never started. */
-  leave(uid: string): void;
+  release(uid: string): void;
   /** Removes the object from the waiting list. It keeps any slot that it already has. */
-  giveUp(uid: string): void;
+  stopWaiting(uid: string): void;
   /** Whether an object has a slot or would get one immediately. */
-  hasRoomFor(uid: string): boolean;
+  hasSlotFor(uid: string): boolean;
   /** Number of waiting objects. */
   readonly waiting: number;
 }
 
 /** The limiter is in memory. Each replica has its own, which is empty after a restart. */
-export function createStartRoom(options: StartRoomOptions): StartRoom {
+export function createStartLimiter(options: StartLimiterOptions): StartLimiter {
   const { now = Date.now, quietMs = () => 0, bridges = () => 1 } = options;
   const taken = new Map<string, { timer: NodeJS.Timeout; since: number }>();
   const waiting = new Map<string, string>();
-  const minPlaces = Math.min(MIN_PLACES, options.places);
-  let places = minPlaces;
-  const isFull = (): boolean => taken.size >= places / bridges();
+  const minSlots = Math.min(MIN_SLOTS, options.maxSlots);
+  let slots = minSlots;
+  const isFull = (): boolean => taken.size >= slots / bridges();
 
   function take(uid: string): void {
     const timer = setTimeout(() => {
-      leave(uid);
+      release(uid);
     }, options.holdMs);
     // The timer must not keep the process alive.
     timer.unref();
     taken.set(uid, { timer, since: now() + quietMs() });
   }
 
-  function leave(uid: string): void {
+  function release(uid: string): void {
     waiting.delete(uid);
-    const place = taken.get(uid);
-    if (place === undefined) return;
-    clearTimeout(place.timer);
+    const slot = taken.get(uid);
+    if (slot === undefined) return;
+    clearTimeout(slot.timer);
     taken.delete(uid);
     for (const [next, key] of waiting) {
       if (isFull()) return;
       waiting.delete(next);
       take(next);
-      options.wake(key);
+      options.enqueue(key);
     }
   }
 
   return {
-    enter(uid, key) {
+    acquire(uid, key) {
       if (taken.has(uid)) return true;
       if (isFull()) {
         waiting.set(uid, key);
@@ -88,19 +88,19 @@ export function createStartRoom(options: StartRoomOptions): StartRoom {
       take(uid);
       return true;
     },
-    takenUp(uid) {
-      const place = taken.get(uid);
-      if (place === undefined) return;
-      const ms = now() - place.since;
-      if (ms <= PROMPT_MS) places = Math.min(options.places, places + 1);
-      else if (ms >= LATE_MS) places = Math.max(minPlaces, places * 0.95);
-      leave(uid);
+    markPickedUp(uid) {
+      const slot = taken.get(uid);
+      if (slot === undefined) return;
+      const ms = now() - slot.since;
+      if (ms <= PROMPT_MS) slots = Math.min(options.maxSlots, slots + 1);
+      else if (ms >= LATE_MS) slots = Math.max(minSlots, slots * 0.95);
+      release(uid);
     },
-    leave,
-    giveUp: (uid) => {
+    release,
+    stopWaiting: (uid) => {
       waiting.delete(uid);
     },
-    hasRoomFor: (uid) => taken.has(uid) || !isFull(),
+    hasSlotFor: (uid) => taken.has(uid) || !isFull(),
     get waiting() {
       return waiting.size;
     },

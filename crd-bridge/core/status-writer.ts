@@ -6,7 +6,7 @@ import type { PatchOperation } from './json-diff.js';
 import type { ObjectRef } from './object-ref.js';
 
 /** Computes an object's status. Must be pure, because it is called again after a conflict. */
-export type Projection<T> = (object: T) => object | undefined;
+export type StatusProjection<T> = (object: T) => object | undefined;
 
 export type WriteResult<T> =
   | { kind: 'written' | 'unchanged'; object: T }
@@ -28,7 +28,7 @@ export interface StatusWriter {
   status<T extends Cacheable>(
     informer: Informer<T>,
     ref: ObjectRef,
-    project: Projection<T>,
+    project: StatusProjection<T>,
     options?: { smaller?: (status: object) => object; live?: boolean; confirm?: boolean },
   ): Promise<WriteResult<T>>;
   /** Writes metadata in the same way: labels, annotations, finalizers. */
@@ -123,7 +123,7 @@ async function write<T extends Cacheable>(
       if (isNotFound(error)) return { kind: 'gone' };
       if (isConflict(error) && attempt < ATTEMPTS) {
         isLive = true;
-      } else if (isRefused(error) && options.canReduce === true && !isReduced) {
+      } else if (isTooLargeOrInvalid(error) && options.canReduce === true && !isReduced) {
         isReduced = true;
       } else {
         throw error;
@@ -177,7 +177,7 @@ const objectKey = (
 
 function statusChanges<T extends Cacheable>(
   object: T,
-  project: Projection<T>,
+  project: StatusProjection<T>,
   smaller: ((status: object) => object) | undefined,
 ): PatchOperation[] | undefined {
   const projected = project(object);
@@ -199,7 +199,7 @@ function pick({ metadata }: Cacheable, fields: MetadataFields): MetadataFields {
 }
 
 /** Whether a write was rejected as too large or as violating the schema. */
-const isRefused = (error: unknown): boolean =>
+const isTooLargeOrInvalid = (error: unknown): boolean =>
   error instanceof KubeError &&
   (error.code === 413 ||
     error.code === 422 ||

@@ -6,7 +6,10 @@ export type { TemporalIdentity } from '../../client/runs/temporal-identity.js';
  * Whether a run recorded with these IDs is in a different Temporal from the connected one. If so, its absence from the
  * connected Temporal proves nothing (S5.15).
  */
-export function isElsewhere(recorded: TemporalIdentity | undefined, connected: TemporalIdentity): boolean {
+export function isInOtherTemporal(
+  recorded: TemporalIdentity | undefined,
+  connected: TemporalIdentity,
+): boolean {
   return (
     differs(recorded?.clusterId, connected.clusterId) || differs(recorded?.namespaceId, connected.namespaceId)
   );

@@ -4,7 +4,7 @@ import { errorMessage } from '../../api/core/errors.js';
 import { KubeError } from '../../kube/error.js';
 
 /** A stable reason, and a message that never includes the object's content. */
-export interface Trouble {
+export interface ReconcileProblem {
   reason:
     | 'TemporalUnreachable'
     | 'TemporalRefused'
@@ -15,7 +15,9 @@ export interface Trouble {
 }
 
 /** Reasons of the Progressing condition that are cleared by the next successful step. */
-export const TROUBLES: ReadonlySet<string> = new Set<Trouble['reason'] | 'WaitingForTurn' | 'Starting'>([
+export const TRANSIENT_PROBLEM_REASONS: ReadonlySet<string> = new Set<
+  ReconcileProblem['reason'] | 'WaitingForTurn' | 'Starting'
+>([
   'TemporalUnreachable',
   'TemporalRefused',
   'ApiServerUnavailable',
@@ -29,33 +31,33 @@ const MAX_MESSAGE = 300;
 /**
  * gRPC codes that mean Temporal is unreachable: DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, ABORTED, INTERNAL, UNAVAILABLE.
  */
-const UNANSWERED = new Set([4, 8, 10, 13, 14]);
+const UNREACHABLE_CODES = new Set([4, 8, 10, 13, 14]);
 
 /** Classifies an error by the component that needs attention. */
-export function troubleOf(error: unknown): Trouble {
+export function describeReconcileError(error: unknown): ReconcileProblem {
   if (error instanceof KubeError) {
     const isRefused = error.code >= 400 && error.code < 500 && error.code !== 408 && error.code !== 429;
     return {
       reason: isRefused ? 'ApiServerRefused' : 'ApiServerUnavailable',
-      message: `the API server ${isRefused ? 'rejected a request from the bridge' : 'is not responding to the bridge'}: ${cut(error.message)}; retrying`,
+      message: `the API server ${isRefused ? 'rejected a request from the bridge' : 'is not responding to the bridge'}: ${truncate(error.message)}; retrying`,
     };
   }
   const cause = error instanceof Error ? (error.cause ?? error) : error;
   const grpc = [error, cause].find((one) => isGrpcServiceError(one) || isGrpcDeadlineError(one));
   if (grpc !== undefined) {
     const { code, details, message } = grpc as { code?: number; details?: string; message: string };
-    const isAway = code === undefined || UNANSWERED.has(code);
+    const isUnreachable = code === undefined || UNREACHABLE_CODES.has(code);
     return {
-      reason: isAway ? 'TemporalUnreachable' : 'TemporalRefused',
-      message: `Temporal ${isAway ? 'is not responding' : 'rejected the request'}: ${cut(details === undefined || details === '' ? message : details)}; retrying`,
+      reason: isUnreachable ? 'TemporalUnreachable' : 'TemporalRefused',
+      message: `Temporal ${isUnreachable ? 'is not responding' : 'rejected the request'}: ${truncate(details === undefined || details === '' ? message : details)}; retrying`,
     };
   }
   const message = errorMessage(error);
   return {
     reason: 'InternalError',
-    message: `internal error in the bridge: ${cut(message)}; retrying, see the bridge's log for details`,
+    message: `internal error in the bridge: ${truncate(message)}; retrying, see the bridge's log for details`,
   };
 }
 
-const cut = (text: string): string =>
+const truncate = (text: string): string =>
   text.length <= MAX_MESSAGE ? text : `${text.slice(0, MAX_MESSAGE - 1)}…`;

@@ -3,8 +3,8 @@ import { MIGRATION } from '../../api/migration/names.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { MIGRATION_WORKFLOWS, migrationWorkflowId } from '../../workflows/migration/contract.js';
 import type { Services } from '../core/services.js';
-import type { Holder } from '../../api/migration/lease.js';
-import { epochOf, isAtRest } from './state.js';
+import type { MigrationLockHolder } from '../../api/migration/lease.js';
+import { currentMigrationEpoch, isMigrationIdle } from './state.js';
 
 /** Whether any batch of a run is still running, which is possible for a while after the run is terminated. */
 export async function hasOpenBatch({ runs }: Pick<Services, 'runs'>, workflowId: string): Promise<boolean> {
@@ -21,9 +21,9 @@ export async function hasOpenBatch({ runs }: Pick<Services, 'runs'>, workflowId:
  * and none of its workflows is running. An object counts as gone only after two reads some time apart, because a
  * restored API server may briefly be missing it.
  */
-export function createDeathCheck(
+export function createDeadHolderCheck(
   services: Pick<Services, 'cluster' | 'config' | 'kube' | 'runs'>,
-): (holder: Holder) => Promise<boolean> {
+): (holder: MigrationLockHolder) => Promise<boolean> {
   const { cluster, config, kube, runs } = services;
   const missingSince = new LRUCache<string, number>({ max: 1000 });
   return async (holder) => {
@@ -31,7 +31,7 @@ export function createDeathCheck(
     const migration = await kube.get<Migration>({ ...MIGRATION, namespace, name });
     if (migration?.metadata.uid === uid) {
       missingSince.delete(uid);
-      if (!isAtRest(migration) && epochOf(migration) <= epoch) return false;
+      if (!isMigrationIdle(migration) && currentMigrationEpoch(migration) <= epoch) return false;
     } else {
       const since = missingSince.get(uid) ?? Date.now();
       missingSince.set(uid, since);

@@ -1,126 +1,139 @@
 /** Implements the run controller's hooks for migrations. */
-import { cancelAsked } from '../../api/core/cancel.js';
+import { parseCancelAnnotation } from '../../api/core/cancel.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { MIGRATION_FINALIZERS } from '../../api/migration/names.js';
-import { recordOf } from '../../api/migration/run-record.js';
+import { readMigrationRunRecord } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
-import { firstFive, isPending, namesWhere } from '../../api/migration/stages.js';
+import { formatFirstFive, hasPendingWork, clusterNamesWhere } from '../../api/migration/stages.js';
 import type { RunDescription } from '../../client/runs/runs.js';
 import {
   gatewayQueue,
   hubQueues,
   MIGRATION_WORKFLOWS,
   migrationIdPrefix,
-  type Warning,
+  type MigrationWarning,
 } from '../../workflows/migration/contract.js';
 import type { ReleaseCause, RunKind, RunState, RunView } from '../core/kind.js';
 import { keyOf, refOf } from '../core/object-ref.js';
-import { cutShort } from './cut-short.js';
+import { endInterruptedMigration } from './cut-short.js';
 import { hasOpenBatch } from './dead-holders.js';
-import type { MigrationDeps } from './deps.js';
-import { loadResults } from './result-map.js';
-import { prepareStart } from './start.js';
+import type { MigrationControllerDeps } from './deps.js';
+import { loadClusterResults } from './result-map.js';
+import { prepareMigrationStart } from './start.js';
 import {
-  epochOf,
-  hasEnded,
-  isAtRest,
-  isLive,
-  objectRefOf,
-  pairOf,
-  staleAnnotations,
-  workflowIdOf,
+  currentMigrationEpoch,
+  hasMigrationEnded,
+  isMigrationIdle,
+  isMigrationLive,
+  migrationObjectRef,
+  hubPairOf,
+  staleRecordAnnotations,
+  currentMigrationWorkflowId,
 } from './state.js';
-import { PROGRESSING } from './status.js';
-import { foreignFinalizers, isHeldInVain, refuse, showCondition, tidy, warn } from './write.js';
+import { PROGRESSING_CONDITION } from './status.js';
+import {
+  nonMigrationFinalizers,
+  hasLeftoverFinalizer,
+  rejectMigration,
+  setMigrationCondition,
+  syncMigrationMetadata,
+  recordMigrationWarning,
+} from './write.js';
 
-const SETTLING_MS = 2000;
+const BATCH_POLL_MS = 2000;
 
-export function createMigrationKind(deps: MigrationDeps): RunKind<Migration> {
+export function createMigrationKind(deps: MigrationControllerDeps): RunKind<Migration> {
   const { cluster } = deps;
-  const held = (migration: Migration, reason: string, message: string): Promise<void> =>
-    showCondition(deps, migration, { type: 'Progressing', status: 'False', reason, message });
+  const showBlocked = (migration: Migration, reason: string, message: string): Promise<void> =>
+    setMigrationCondition(deps, migration, { type: 'Progressing', status: 'False', reason, message });
   return {
     words: { one: 'migration', several: 'migrations' },
     workflowType: MIGRATION_WORKFLOWS.run,
     idPrefix: migrationIdPrefix(cluster),
     logFields: (migration) => ({ migration: keyOf(migration) }),
-    state: (migration) => stateOf(cluster, migration),
-    view: (migration) => viewOf(cluster, migration),
-    workflowId: (migration) => workflowIdOf(cluster, migration),
-    prepareStart: (migration) => prepareStart(deps, migration),
+    state: (migration) => buildRunState(cluster, migration),
+    view: (migration) => buildRunView(cluster, migration),
+    workflowId: (migration) => currentMigrationWorkflowId(cluster, migration),
+    prepareStart: (migration) => prepareMigrationStart(deps, migration),
     // Starting writes the run record first, and that write fails if the object has changed.
-    isStarting: (migration) => Promise.resolve(isLive(migration)),
+    isStarting: (migration) => Promise.resolve(isMigrationLive(migration)),
     cancelBeforeStart: (migration) =>
-      refuse(deps, migration, {
+      rejectMigration(deps, migration, {
         reason: 'Cancelled',
         message: 'canceled before the migration started; nothing was changed',
       }),
     async alive(migration, run) {
-      const obstacle = obstacleOf(deps, migration, run);
-      if (obstacle === undefined) await showCondition(deps, migration, PROGRESSING);
-      else await held(migration, obstacle.reason, obstacle.message);
-      if (obstacle?.reason === 'AgentUnreachable') warn(deps, migration, obstacle);
+      const blocker = findBlocker(deps, migration, run);
+      if (blocker === undefined) await setMigrationCondition(deps, migration, PROGRESSING_CONDITION);
+      else await showBlocked(migration, blocker.reason, blocker.message);
+      if (blocker?.reason === 'AgentUnreachable') recordMigrationWarning(deps, migration, blocker);
       return undefined;
     },
     async closed(migration, { workflowId, state }) {
       if (await hasOpenBatch(deps, workflowId)) {
-        await held(migration, 'RunTerminated', 'the run has ended; waiting for its batches to stop');
-        return SETTLING_MS;
+        await showBlocked(migration, 'RunTerminated', 'the run has ended; waiting for its batches to stop');
+        return BATCH_POLL_MS;
       }
-      await cutShort(deps, migration, `RunTerminated: workflow ${workflowId} is ${state}`);
+      await endInterruptedMigration(deps, migration, `RunTerminated: workflow ${workflowId} is ${state}`);
       return undefined;
     },
     lost: (migration) =>
-      cutShort(
+      endInterruptedMigration(
         deps,
         migration,
-        `RunLost: workflow ${workflowIdOf(cluster, migration)} was not found in Temporal`,
+        `RunLost: workflow ${currentMigrationWorkflowId(cluster, migration)} was not found in Temporal`,
       ),
     mismatch: (migration, connected) =>
-      held(
+      showBlocked(
         migration,
         'TemporalMismatch',
-        `the run is in Temporal namespace ${recordOf(migration)?.namespaceId}, but the bridge is connected to ${connected.namespaceId}; connect it to the former, or set annotation ${ANNOTATIONS.cancel}=temporal-lost`,
+        `the run is in Temporal namespace ${readMigrationRunRecord(migration)?.namespaceId}, but the bridge is connected to ${connected.namespaceId}; connect it to the former, or set annotation ${ANNOTATIONS.cancel}=temporal-lost`,
       ),
-    held,
+    held: showBlocked,
     blocked: (migration, reason, message) =>
-      held(
+      showBlocked(
         migration,
         reason,
         `${message}; set annotation ${ANNOTATIONS.forceDelete}=true to delete the object immediately`,
       ),
     beforeRelease: (migration, cause) => beforeRelease(deps, migration, cause),
-    disown: (migration) => tidy(deps, migration),
+    disown: (migration) => syncMigrationMetadata(deps, migration),
     async release(migration) {
       await deps.writer.metadata(deps.migrations, refOf(migration), (current) => ({
-        finalizers: foreignFinalizers(current),
+        finalizers: nonMigrationFinalizers(current),
       }));
     },
   };
 }
 
-const stateOf = (cluster: string, migration: Migration): RunState => ({
-  ended: isAtRest(migration),
+const buildRunState = (cluster: string, migration: Migration): RunState => ({
+  ended: isMigrationIdle(migration),
   deleting: migration.metadata.deletionTimestamp !== undefined,
-  inherited: isHeldInVain(migration) || Object.keys(staleAnnotations(cluster, migration)).length > 0,
+  inherited:
+    hasLeftoverFinalizer(migration) || Object.keys(staleRecordAnnotations(cluster, migration)).length > 0,
 });
 
-function viewOf(cluster: string, migration: Migration): RunView {
+function buildRunView(cluster: string, migration: Migration): RunView {
   const { annotations, finalizers = [] } = migration.metadata;
-  const record = isLive(migration) ? recordOf(migration) : undefined;
+  const record = isMigrationLive(migration) ? readMigrationRunRecord(migration) : undefined;
   const isUnconfirmed = record !== undefined && record.runId === undefined;
   // An epoch that already has a run record is started first and then canceled. A later epoch starts without the
   // annotation.
-  const asked = hasEnded(migration) || isUnconfirmed ? undefined : cancelAsked(annotations);
+  const cancelRequest =
+    hasMigrationEnded(migration) || isUnconfirmed ? undefined : parseCancelAnnotation(annotations);
   return {
-    ...stateOf(cluster, migration),
-    ...(record?.runId !== undefined && { run: { ...record, workflowId: workflowIdOf(cluster, migration) } }),
+    ...buildRunState(cluster, migration),
+    ...(record?.runId !== undefined && {
+      run: { ...record, workflowId: currentMigrationWorkflowId(cluster, migration) },
+    }),
     // Migrations have their own queue and bypass the start limiter.
-    goesOn: true,
-    spoken: true,
-    ...(asked !== undefined && { cancel: { via: 'Annotation' } }),
-    ...(asked === 'terminate' && { terminate: { reason: `annotation ${ANNOTATIONS.cancel}=terminate` } }),
-    ...(asked === 'temporalLost' && { isTemporalLost: true }),
+    isContinuation: true,
+    hasReported: true,
+    ...(cancelRequest !== undefined && { cancel: { via: 'Annotation' } }),
+    ...(cancelRequest === 'terminate' && {
+      terminate: { reason: `annotation ${ANNOTATIONS.cancel}=terminate` },
+    }),
+    ...(cancelRequest === 'temporalLost' && { isTemporalLost: true }),
     deliveries: [],
     cancelKnown: false,
     held: finalizers.includes(MIGRATION_FINALIZERS.own),
@@ -128,11 +141,11 @@ function viewOf(cluster: string, migration: Migration): RunView {
   };
 }
 
-function obstacleOf(
-  { cluster, config }: MigrationDeps,
+function findBlocker(
+  { cluster, config }: MigrationControllerDeps,
   migration: Migration,
   { failing, waiting }: RunDescription,
-): Warning | undefined {
+): MigrationWarning | undefined {
   if (failing !== undefined)
     return {
       reason: 'WorkflowTaskFailing',
@@ -140,7 +153,7 @@ function obstacleOf(
     };
   if (waiting === undefined || Date.now() - waiting.since.getTime() < config['task-wait']) return undefined;
   const since = `has not picked up a task since ${waiting.since.toISOString()}`;
-  const hub = Object.values(pairOf(migration)).find((name) =>
+  const hub = Object.values(hubPairOf(migration)).find((name) =>
     Object.values(hubQueues(cluster, name)).includes(waiting.queue ?? ''),
   );
   if (hub !== undefined)
@@ -155,11 +168,16 @@ function obstacleOf(
 }
 
 /** A run that continues without its object keeps its locks and releases them when it ends (M6.2). */
-async function beforeRelease(deps: MigrationDeps, migration: Migration, cause: ReleaseCause): Promise<void> {
-  const goesOn = (cause === 'late' || cause === 'forced') && isLive(migration);
-  if (!goesOn) await deps.locks.release({ ...objectRefOf(migration), epoch: epochOf(migration) });
-  const open = namesWhere(await loadResults(deps.kube, migration), isPending);
-  if (!goesOn && open.length === 0) return;
-  const message = `deleted in phase ${migration.status?.phase}${goesOn ? '; its run continues' : ''}; unfinished clusters: ${firstFive(open) || 'none'}`;
-  warn(deps, migration, { reason: 'CompensationIncomplete', message });
+async function beforeRelease(
+  deps: MigrationControllerDeps,
+  migration: Migration,
+  cause: ReleaseCause,
+): Promise<void> {
+  const runContinues = (cause === 'late' || cause === 'forced') && isMigrationLive(migration);
+  if (!runContinues)
+    await deps.locks.release({ ...migrationObjectRef(migration), epoch: currentMigrationEpoch(migration) });
+  const pending = clusterNamesWhere(await loadClusterResults(deps.kube, migration), hasPendingWork);
+  if (!runContinues && pending.length === 0) return;
+  const message = `deleted in phase ${migration.status?.phase}${runContinues ? '; its run continues' : ''}; unfinished clusters: ${formatFirstFive(pending) || 'none'}`;
+  recordMigrationWarning(deps, migration, { reason: 'CompensationIncomplete', message });
 }

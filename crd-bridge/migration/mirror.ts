@@ -1,17 +1,17 @@
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { MIGRATION } from '../../api/migration/names.js';
-import { recordOf } from '../../api/migration/run-record.js';
+import { readMigrationRunRecord } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
 import type { MirrorEnvelope } from '../../workflows/core/contract.js';
 import { migrationWorkflowId, type MigrationUpdate } from '../../workflows/migration/contract.js';
-import type { MirrorRow } from '../core/mirror-endpoint.js';
-import type { MigrationDeps } from './deps.js';
-import { hasEnded } from './state.js';
-import { applyUpdate } from './write.js';
+import type { MirrorHandler } from '../core/mirror-endpoint.js';
+import type { MigrationControllerDeps } from './deps.js';
+import { hasMigrationEnded } from './state.js';
+import { applyMigrationUpdate } from './write.js';
 
 /** Mirrors runs into status. Only the run named in a migration's record may update that migration. */
-export function createMigrationMirror(deps: MigrationDeps): Omit<MirrorRow, 'heard'> {
+export function createMigrationMirror(deps: MigrationControllerDeps): Omit<MirrorHandler, 'noteUpdate'> {
   const { cluster, kube, locks, migrations, runs } = deps;
 
   /** Returns undefined if the migration is gone or this epoch has ended. */
@@ -19,41 +19,44 @@ export function createMigrationMirror(deps: MigrationDeps): Omit<MirrorRow, 'hea
     object: { namespace, name, uid },
     epoch,
   }: MirrorEnvelope): Promise<Migration | undefined> {
-    const isMeant = (one: Migration | undefined): one is Migration =>
-      one?.metadata.uid === uid && !hasEnded(one) && recordOf(one)?.epoch === epoch;
+    const isCurrentEpoch = (one: Migration | undefined): one is Migration =>
+      one?.metadata.uid === uid && !hasMigrationEnded(one) && readMigrationRunRecord(one)?.epoch === epoch;
     const cached = migrations.get(namespace, name);
-    if (isMeant(cached) && recordOf(cached)?.runId !== undefined) return cached;
+    if (isCurrentEpoch(cached) && readMigrationRunRecord(cached)?.runId !== undefined) return cached;
     const live = await kube.get<Migration>({ ...MIGRATION, namespace, name });
-    return isMeant(live) ? live : undefined;
+    return isCurrentEpoch(live) ? live : undefined;
   }
 
-  async function write(said: MirrorEnvelope): Promise<Migration | undefined> {
-    const migration = await find(said);
-    if (migration !== undefined) await applyUpdate(deps, migration, said.update as MigrationUpdate);
+  async function write(envelope: MirrorEnvelope): Promise<Migration | undefined> {
+    const migration = await find(envelope);
+    if (migration !== undefined)
+      await applyMigrationUpdate(deps, migration, envelope.update as MigrationUpdate);
     return migration;
   }
 
   return {
     kind: MIGRATION.kind,
-    async vouch(said) {
+    async verify(envelope) {
       const caller = activityInfo().workflowExecution;
-      const stranger = (): Error =>
+      const wrongWorkflowError = (): Error =>
         ApplicationFailure.nonRetryable(
-          `this workflow is not the run of migration ${said.object.name}`,
+          `this workflow is not the run of migration ${envelope.object.name}`,
           'NotSealed',
         );
-      if (caller?.workflowId !== migrationWorkflowId(cluster, said.object, said.epoch)) throw stranger();
-      const migration = await find(said);
+      if (caller?.workflowId !== migrationWorkflowId(cluster, envelope.object, envelope.epoch))
+        throw wrongWorkflowError();
+      const migration = await find(envelope);
       if (migration === undefined) return;
-      const runId = recordOf(migration)?.runId;
+      const runId = readMigrationRunRecord(migration)?.runId;
       if (runId === undefined)
         throw ApplicationFailure.retryable('the start is not recorded yet', 'NotRecorded');
-      if (!(await runs.origins.areOneChain(caller, { ...caller, runId }))) throw stranger();
+      if (!(await runs.origins.areSameChain(caller, { ...caller, runId }))) throw wrongWorkflowError();
     },
-    mirror: async (said) => void (await write(said)),
-    record: async (said) => void (await write(said)),
-    async finish(said) {
-      if ((await write(said)) === undefined) await locks.release({ ...said.object, epoch: said.epoch });
+    mirror: async (envelope) => void (await write(envelope)),
+    record: async (envelope) => void (await write(envelope)),
+    async finish(envelope) {
+      if ((await write(envelope)) === undefined)
+        await locks.release({ ...envelope.object, epoch: envelope.epoch });
     },
   };
 }

@@ -1,47 +1,67 @@
-import type { Links } from '../../api/migration/hub-link.js';
-import { conditionOf, recordCondition, recordOf, type RunRecord } from '../../api/migration/run-record.js';
+import type { HubLinks } from '../../api/migration/hub-link.js';
+import {
+  findMigrationCondition,
+  buildRunRecordCondition,
+  readMigrationRunRecord,
+  type MigrationRunRecord,
+} from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
-import { STAGES } from '../../api/migration/stages.js';
-import { stageTimes } from '../../api/migration/validate.js';
-import { issueVoucher, openVoucher, Refused, specDigest } from '../../api/migration/voucher.js';
+import { MIGRATION_STAGES } from '../../api/migration/stages.js';
+import { stageTimeouts } from '../../api/migration/validate.js';
+import {
+  issueMigrationToken,
+  verifyMigrationToken,
+  MigrationRejectedError,
+  digestMigrationSpec,
+} from '../../api/migration/voucher.js';
 import { taskQueues } from '../../workflows/core/contract.js';
 import { MIGRATION_WORKFLOWS, type MigrationInput } from '../../workflows/migration/contract.js';
 import type { PreparedRun } from '../core/kind.js';
-import { cutShort } from './cut-short.js';
-import type { MigrationDeps } from './deps.js';
-import { loadResults } from './result-map.js';
-import { hasEnded, objectRefOf, workflowIdOf } from './state.js';
-import { PROGRESSING, withConditions } from './status.js';
-import { announce, writeStatus } from './write.js';
+import { endInterruptedMigration } from './cut-short.js';
+import type { MigrationControllerDeps } from './deps.js';
+import { loadClusterResults } from './result-map.js';
+import { hasMigrationEnded, migrationObjectRef, currentMigrationWorkflowId } from './state.js';
+import { PROGRESSING_CONDITION, withMigrationConditions } from './status.js';
+import { recordPhaseEvent, writeMigrationStatus } from './write.js';
 
 /** Prepares the run of an epoch that already has its locks and its record. */
-export async function preparedRun(
-  deps: MigrationDeps,
+export async function prepareMigrationRun(
+  deps: MigrationControllerDeps,
   migration: Migration,
-  { record, links }: { record: RunRecord; links: Links },
+  { record, links }: { record: MigrationRunRecord; links: HubLinks },
 ): Promise<PreparedRun> {
   const { cluster, config, kube, temporal, workflows } = deps;
   const { epoch, operation, from, to, endsIn } = record;
-  const object = objectRefOf(migration);
-  const workflowId = workflowIdOf(cluster, migration);
+  const object = migrationObjectRef(migration);
+  const workflowId = currentMigrationWorkflowId(cluster, migration);
   const spec = { ...migration.spec, from, to };
-  const { signer, publicKeys } = await deps.voucherKeys();
+  const { signer, publicKeys } = await deps.tokenKeys();
   // Status lags behind the run, so a terminated or lost run may have progressed further than status shows.
   const failedIn = (['Initializing', 'Deploying'] as const).find(
     (stage) =>
-      conditionOf(migration, STAGES[stage].type)?.status === 'False' &&
-      !conditionOf(migration, 'Succeeded')?.message.startsWith('Run'),
+      findMigrationCondition(migration, MIGRATION_STAGES[stage].type)?.status === 'False' &&
+      !findMigrationCondition(migration, 'Succeeded')?.message.startsWith('Run'),
   );
   const input: MigrationInput = {
-    voucher: issueVoucher(
+    voucher: issueMigrationToken(
       signer,
-      { ...object, ...links, cluster, workflowId, epoch, operation, from, to, specDigest: specDigest(spec) },
+      {
+        ...object,
+        ...links,
+        cluster,
+        workflowId,
+        epoch,
+        operation,
+        from,
+        to,
+        specDigest: digestMigrationSpec(spec),
+      },
       kube.now(),
     ),
     spec,
-    times: { ...stageTimes(spec), lastAttemptMs: config['migration-last-attempt'] },
+    times: { ...stageTimeouts(spec), lastAttemptMs: config['migration-last-attempt'] },
     ...(endsIn !== undefined && {
-      earlier: { phase: endsIn, failedIn, clusters: await loadResults(kube, migration) },
+      earlier: { phase: endsIn, failedIn, clusters: await loadClusterResults(kube, migration) },
     }),
   };
   return {
@@ -58,11 +78,11 @@ export async function preparedRun(
     async adopt({ runId }) {
       const found = (await workflows.input(workflowId, runId)) as Partial<MigrationInput> | undefined;
       try {
-        openVoucher(found?.voucher, { publicKeys, workflowId, now: kube.now() });
+        verifyMigrationToken(found?.voucher, { publicKeys, workflowId, now: kube.now() });
         return true;
       } catch (error) {
-        if (!(error instanceof Refused)) throw error;
-        await cutShort(
+        if (!(error instanceof MigrationRejectedError)) throw error;
+        await endInterruptedMigration(
           deps,
           migration,
           `RunLost: another client has started a workflow with ID ${workflowId}`,
@@ -71,19 +91,19 @@ export async function preparedRun(
       }
     },
     async record({ runId }) {
-      const confirmed = recordCondition({
+      const confirmed = buildRunRecordCondition({
         ...record,
         runId,
         clusterId: temporal.clusterId,
         namespaceId: temporal.namespaceId,
       });
-      await writeStatus(deps, migration, (current, now) =>
-        hasEnded(current) || recordOf(current)?.epoch !== epoch
+      await writeMigrationStatus(deps, migration, (current, now) =>
+        hasMigrationEnded(current) || readMigrationRunRecord(current)?.epoch !== epoch
           ? undefined
-          : withConditions(current.status, [confirmed, PROGRESSING], now),
+          : withMigrationConditions(current.status, [confirmed, PROGRESSING_CONDITION], now),
       );
-      if (epoch === 1) announce(deps, migration, 'MigrationStarted');
-      announce(deps, migration, migration.status?.phase ?? 'Validating');
+      if (epoch === 1) recordPhaseEvent(deps, migration, 'MigrationStarted');
+      recordPhaseEvent(deps, migration, migration.status?.phase ?? 'Validating');
     },
   };
 }

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { waitsFor, type Contender, type Scope } from './queue.js';
+import { findQueueBlocker, type QueuedMigration, type MigrationLockScope } from './queue.js';
 
-const CONFLICTS: Record<Scope, (a: Contender, b: Contender) => boolean> = {
+const CONFLICTS: Record<MigrationLockScope, (a: QueuedMigration, b: QueuedMigration) => boolean> = {
   pair: (a, b) => a.from === b.from && a.to === b.to,
   roles: (a, b) => a.from === b.from || a.to === b.to,
   global: () => true,
@@ -11,7 +11,7 @@ const CONFLICTS: Record<Scope, (a: Contender, b: Contender) => boolean> = {
 it('in any order of reconciles and completions, no migration overtakes another or starves, and no slot stays empty [M2.1] [M2.4]', () => {
   const hub = fc.constantFrom('a', 'b', 'c');
   const rules = fc.record({
-    scope: fc.constantFrom<Scope>('pair', 'roles', 'global'),
+    scope: fc.constantFrom<MigrationLockScope>('pair', 'roles', 'global'),
     maxLive: fc.integer({ min: 1, max: 4 }),
   });
   fc.assert(
@@ -22,7 +22,7 @@ it('in any order of reconciles and completions, no migration overtakes another o
         const open = pairs
           .map((pair, index) => ({ ...pair, key: `m${index}`, created: `t${index >> 1}`, isLive: false }))
           .sort((a, b) => a.luck - b.luck);
-        const isBlocked = (own: Contender): boolean =>
+        const isBlocked = (own: QueuedMigration): boolean =>
           open.some(
             (other) =>
               other !== own && (other.isLive || other.key < own.key) && CONFLICTS[options.scope](own, other),
@@ -30,7 +30,7 @@ it('in any order of reconciles and completions, no migration overtakes another o
         while (open.length > 0) {
           for (const own of open)
             own.isLive ||=
-              waitsFor(
+              findQueueBlocker(
                 own,
                 open.filter((other) => other !== own),
                 options,

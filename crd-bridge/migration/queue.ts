@@ -1,8 +1,8 @@
 /** Decides which migration starts next (M2.1). The queue only orders migrations; the locks provide mutual exclusion. */
-import { pairResource } from '../../api/migration/lease.js';
+import { hubPairResource } from '../../api/migration/lease.js';
 
 /** A migration that is running or queued. */
-export interface Contender {
+export interface QueuedMigration {
   /** `namespace/name` */
   key: string;
   /** creationTimestamp */
@@ -13,12 +13,15 @@ export interface Contender {
 }
 
 /** What a migration needs exclusive use of: its pair of hubs, each hub in its role, or everything. */
-export type Scope = 'pair' | 'roles' | 'global';
+export type MigrationLockScope = 'pair' | 'roles' | 'global';
 
 /** Returns the resources that a migration locks while it runs. Two migrations conflict if they share one. */
-export function resourcesOf({ from, to }: Pick<Contender, 'from' | 'to'>, scope: Scope): string[] {
+export function lockResourcesFor(
+  { from, to }: Pick<QueuedMigration, 'from' | 'to'>,
+  scope: MigrationLockScope,
+): string[] {
   // Always lock the pair too, so that changing the scope never lets two migrations of one pair run together.
-  const pair = pairResource({ from, to });
+  const pair = hubPairResource({ from, to });
   switch (scope) {
     case 'pair':
       return [pair];
@@ -29,7 +32,7 @@ export function resourcesOf({ from, to }: Pick<Contender, 'from' | 'to'>, scope:
   }
 }
 
-const byAge = (a: Contender, b: Contender): number =>
+const byAge = (a: QueuedMigration, b: QueuedMigration): number =>
   `${a.created} ${a.key}` < `${b.created} ${b.key}` ? -1 : 1;
 
 /**
@@ -37,13 +40,13 @@ const byAge = (a: Contender, b: Contender): number =>
  *
  * @param others all other running or queued migrations
  */
-export function waitsFor(
-  own: Contender,
-  others: readonly Contender[],
-  { scope, maxLive }: { scope: Scope; maxLive: number },
+export function findQueueBlocker(
+  own: QueuedMigration,
+  others: readonly QueuedMigration[],
+  { scope, maxLive }: { scope: MigrationLockScope; maxLive: number },
 ): string | undefined {
-  const conflict = (a: Contender, b: Contender): boolean =>
-    resourcesOf(a, scope).some((resource) => resourcesOf(b, scope).includes(resource));
+  const conflict = (a: QueuedMigration, b: QueuedMigration): boolean =>
+    lockResourcesFor(a, scope).some((resource) => lockResourcesFor(b, scope).includes(resource));
   const live = others.filter(({ isLive }) => isLive);
   const older = others.filter((other) => !other.isLive && byAge(other, own) < 0).sort(byAge);
   const ahead = [...live, ...older];

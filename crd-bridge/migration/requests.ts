@@ -4,26 +4,28 @@ import { cutText } from '../../api/core/text.js';
 import { MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { refOf } from '../core/object-ref.js';
-import type { MigrationDeps } from './deps.js';
-import { hasEnded, requestOf } from './state.js';
+import type { MigrationControllerDeps } from './deps.js';
+import { hasMigrationEnded, migrationRequestOf } from './state.js';
 
 /**
  * Removes the request annotation, unless the migration's state has changed since the request was evaluated.
  *
  * @param ignoredBecause why the request is ignored; absent if it is being executed
  */
-export async function dropRequest(
-  { writer, migrations, events }: MigrationDeps,
+export async function removeRequestAnnotation(
+  { writer, migrations, events }: MigrationControllerDeps,
   migration: Migration,
   ignoredBecause?: string,
 ): Promise<void> {
-  const request = requestOf(migration);
+  const request = migrationRequestOf(migration);
   if (request === undefined) return;
   const written = await writer.metadata(migrations, refOf(migration), (current) => {
     const { [MIGRATION_ANNOTATIONS.request]: present, ...annotations } = current.metadata.annotations ?? {};
     // Any cancel annotation was meant for the previous epoch.
     if (ignoredBecause === undefined) delete annotations[ANNOTATIONS.cancel];
-    return present === request && hasEnded(current) === hasEnded(migration) ? { annotations } : undefined;
+    return present === request && hasMigrationEnded(current) === hasMigrationEnded(migration)
+      ? { annotations }
+      : undefined;
   });
   if (ignoredBecause === undefined || written.kind !== 'written') return;
   const message = `request "${cutText(request, 40, '…')}" was ignored: ${ignoredBecause}`;

@@ -2,13 +2,13 @@
 import { canonicalJson } from '../../api/core/json.js';
 import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
 import { MIGRATION } from '../../api/migration/names.js';
-import { readResults, withResults } from '../../api/migration/results.js';
+import { parseClusterResults, mergeClusterResults } from '../../api/migration/results.js';
 import type { Migration } from '../../api/migration/schema.js';
 import type { ClusterResults } from '../../api/migration/stages.js';
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
-import { objectRefOf } from './state.js';
+import { migrationObjectRef } from './state.js';
 
 type ConfigMap = KubeObject & { data?: Record<string, string> };
 
@@ -16,11 +16,11 @@ type ConfigMap = KubeObject & { data?: Record<string, string> };
  * `isForeign` means that no migration owns the ConfigMap. One left by a deleted migration with the same name is
  * replaced.
  */
-async function find(
+async function findResultMap(
   kube: KubeClient,
   migration: Migration,
 ): Promise<{ map?: ConfigMap; data?: ConfigMap['data']; isForeign: boolean }> {
-  const { namespace, name, uid } = objectRefOf(migration);
+  const { namespace, name, uid } = migrationObjectRef(migration);
   const map = await kube.get<ConfigMap>({ ...HUB_KINDS.configMap, namespace, name });
   const owner = map?.metadata.ownerReferences?.find(({ kind }) => kind === MIGRATION.kind);
   return {
@@ -32,23 +32,23 @@ async function find(
 
 /** Whether an unrelated ConfigMap already has the migration's name. */
 export const isResultNameTaken = async (kube: KubeClient, migration: Migration): Promise<boolean> =>
-  (await find(kube, migration)).isForeign;
+  (await findResultMap(kube, migration)).isForeign;
 
-export const loadResults = async (kube: KubeClient, migration: Migration): Promise<ClusterResults> =>
-  readResults((await find(kube, migration)).data);
+export const loadClusterResults = async (kube: KubeClient, migration: Migration): Promise<ClusterResults> =>
+  parseClusterResults((await findResultMap(kube, migration)).data);
 
 /**
  * Adds results. A terminating namespace rejects new ConfigMaps, which is ignored because the run must still be able to
  * end (M6.2).
  */
-export async function saveResults(
+export async function saveClusterResults(
   kube: KubeClient,
   migration: Migration,
   results: ClusterResults,
 ): Promise<void> {
-  const { namespace, name, uid } = objectRefOf(migration);
-  const { map, data: known, isForeign } = await find(kube, migration);
-  const data = withResults(known, results);
+  const { namespace, name, uid } = migrationObjectRef(migration);
+  const { map, data: known, isForeign } = await findResultMap(kube, migration);
+  const data = mergeClusterResults(known, results);
   if (isForeign || canonicalJson(data) === canonicalJson(known)) return;
   const metadata = { ...map?.metadata, namespace, name, ownerReferences: [{ ...MIGRATION, name, uid }] };
   try {

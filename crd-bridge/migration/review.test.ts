@@ -1,18 +1,18 @@
 import { expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { MIGRATION } from '../../api/migration/names.js';
-import { withResults } from '../../api/migration/results.js';
-import type { MigrationDeps } from './deps.js';
+import { mergeClusterResults } from '../../api/migration/results.js';
+import type { MigrationControllerDeps } from './deps.js';
 import { createMigrationReview } from './review.js';
 
 const results = {
   metadata: { ownerReferences: [{ ...MIGRATION, uid: 'u' }] },
-  data: withResults(undefined, { a: { result: 'RollbackPending' } }),
+  data: mergeClusterResults(undefined, { a: { result: 'RollbackPending' } }),
 };
 const review = createMigrationReview({
   config: { 'migration-namespaces': ['global'] },
   kube: { get: () => Promise.resolve(results) },
-} as unknown as MigrationDeps);
+} as unknown as MigrationControllerDeps);
 const request = { uid: '', kind: MIGRATION.kind, operation: '', user: 'ada', namespace: 'global' };
 const migration = (phase: string, to = 'b', annotations = {}) => ({
   metadata: { name: 'm', uid: 'u', annotations },

@@ -11,25 +11,33 @@ import { ANNOTATIONS } from '../../api/core/group.js';
 import { canonicalJson } from '../../api/core/json.js';
 import { describeProblems, errorsOf } from '../../api/core/problem.js';
 import { HUB_KINDS, type HubObject } from '../../api/migration/hub-kinds.js';
-import { linksOf, type Links } from '../../api/migration/hub-link.js';
+import { readHubLinks, type HubLinks } from '../../api/migration/hub-link.js';
 import { MIGRATION_FINALIZERS } from '../../api/migration/names.js';
-import { whyIgnored } from '../../api/migration/requests.js';
-import { recordOf, type RunRecord } from '../../api/migration/run-record.js';
+import { reasonToIgnoreRequest } from '../../api/migration/requests.js';
+import { readMigrationRunRecord, type MigrationRunRecord } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
-import { isEndPhase } from '../../api/migration/stages.js';
+import { isMigrationEndPhase } from '../../api/migration/stages.js';
 import { validateMigration } from '../../api/migration/validate.js';
 import { isKindMissing } from '../../components/migration/shared/step-errors.js';
-import { restoreKey } from '../core/foreign-marks.js';
+import { findRestoreKey } from '../core/foreign-marks.js';
 import type { StartDecision } from '../core/kind.js';
 import { keyOf, refOf } from '../core/object-ref.js';
-import type { MigrationDeps } from './deps.js';
-import { preparedRun } from './prepared-run.js';
-import { resourcesOf, waitsFor, type Contender } from './queue.js';
-import { dropRequest } from './requests.js';
-import { isResultNameTaken, loadResults } from './result-map.js';
-import { epochOf, hasEnded, isAtRest, isLive, objectRefOf, pairOf, requestOf } from './state.js';
-import { begun, stageCondition, withConditions } from './status.js';
-import { foreignFinalizers, refuse, writeStatus } from './write.js';
+import type { MigrationControllerDeps } from './deps.js';
+import { prepareMigrationRun } from './prepared-run.js';
+import { lockResourcesFor, findQueueBlocker, type QueuedMigration } from './queue.js';
+import { removeRequestAnnotation } from './requests.js';
+import { isResultNameTaken, loadClusterResults } from './result-map.js';
+import {
+  currentMigrationEpoch,
+  hasMigrationEnded,
+  isMigrationIdle,
+  isMigrationLive,
+  migrationObjectRef,
+  hubPairOf,
+  migrationRequestOf,
+} from './state.js';
+import { buildEpochStartStatus, buildStageCondition, withMigrationConditions } from './status.js';
+import { nonMigrationFinalizers, rejectMigration, writeMigrationStatus } from './write.js';
 
 /**
  * Queued migrations are enqueued when another migration ends. This delay covers locks that are released in any other
@@ -39,14 +47,17 @@ const WAIT: StartDecision = { kind: 'wait', ms: 5000 };
 const MAX_PROBLEMS = 5;
 
 /** Does everything that must happen before an epoch starts. */
-export async function prepareStart(deps: MigrationDeps, migration: Migration): Promise<StartDecision> {
-  if (!isLive(migration) && (await turnDown(deps, migration))) return { kind: 'refused' };
-  const links = await readLinks(deps, migration);
-  const live = isLive(migration) ? migration : await begin(deps, migration, links);
-  const record = live && isLive(live) ? recordOf(live) : undefined;
+export async function prepareMigrationStart(
+  deps: MigrationControllerDeps,
+  migration: Migration,
+): Promise<StartDecision> {
+  if (!isMigrationLive(migration) && (await rejectIfInvalid(deps, migration))) return { kind: 'refused' };
+  const links = await loadHubLinks(deps, migration);
+  const live = isMigrationLive(migration) ? migration : await beginEpoch(deps, migration, links);
+  const record = live && isMigrationLive(live) ? readMigrationRunRecord(live) : undefined;
   if (live === undefined || record === undefined) return WAIT;
-  if (record.epoch > 1) await dropRequest(deps, live);
-  return { kind: 'start', prepared: await preparedRun(deps, live, { record, links }) };
+  if (record.epoch > 1) await removeRequestAnnotation(deps, live);
+  return { kind: 'start', prepared: await prepareMigrationRun(deps, live, { record, links }) };
 }
 
 /**
@@ -54,22 +65,29 @@ export async function prepareStart(deps: MigrationDeps, migration: Migration): P
  *
  * @returns whether it did either
  */
-async function turnDown(deps: MigrationDeps, migration: Migration): Promise<boolean> {
-  if (hasEnded(migration)) {
-    const why = whyIgnored(requestOf(migration), migration, await loadResults(deps.kube, migration));
-    if (why !== undefined) await dropRequest(deps, migration, why);
-    return why !== undefined;
+async function rejectIfInvalid(deps: MigrationControllerDeps, migration: Migration): Promise<boolean> {
+  if (hasMigrationEnded(migration)) {
+    const reason = reasonToIgnoreRequest(
+      migrationRequestOf(migration),
+      migration,
+      await loadClusterResults(deps.kube, migration),
+    );
+    if (reason !== undefined) await removeRequestAnnotation(deps, migration, reason);
+    return reason !== undefined;
   }
-  const message = await objectionTo(deps, migration);
-  if (message !== undefined) await refuse(deps, migration, { reason: 'ResourceInvalid', message });
+  const message = await findRejectionReason(deps, migration);
+  if (message !== undefined) await rejectMigration(deps, migration, { reason: 'ResourceInvalid', message });
   return message !== undefined;
 }
 
-async function objectionTo({ kube }: MigrationDeps, migration: Migration): Promise<string | undefined> {
+async function findRejectionReason(
+  { kube }: MigrationControllerDeps,
+  migration: Migration,
+): Promise<string | undefined> {
   const { metadata, spec, status } = migration;
   if (
     (metadata.annotations?.[ANNOTATIONS.stamp] ?? metadata.uid) !== metadata.uid ||
-    restoreKey(metadata) !== undefined
+    findRestoreKey(metadata) !== undefined
   )
     return 'RestoredCopy: this is a copy of an earlier migration; if that migration had not ended and its run is lost, clusters may be partly migrated: see "Manual recovery" under "Troubleshoot hub migrations" in the Drover manual; otherwise create a new migration without its labels and annotations';
   if ((status?.phase ?? 'Pending') !== 'Pending')
@@ -81,15 +99,15 @@ async function objectionTo({ kube }: MigrationDeps, migration: Migration): Promi
     : undefined;
 }
 
-async function readLinks({ kube }: MigrationDeps, migration: Migration): Promise<Links> {
-  const { from, to } = pairOf(migration);
+async function loadHubLinks({ kube }: MigrationControllerDeps, migration: Migration): Promise<HubLinks> {
+  const { from, to } = hubPairOf(migration);
   try {
-    return linksOf(
+    return readHubLinks(
       await Promise.all([from, to].map((name) => kube.get<HubObject>({ ...HUB_KINDS.cluster, name }))),
     );
   } catch (error) {
     // The Validating stage reports that this cluster is not a global hub.
-    if (isKindMissing(error)) return linksOf([]);
+    if (isKindMissing(error)) return readHubLinks([]);
     throw error;
   }
 }
@@ -99,71 +117,82 @@ async function readLinks({ kube }: MigrationDeps, migration: Migration): Promise
  *
  * @returns the updated migration
  */
-async function begin(
-  deps: MigrationDeps,
+async function beginEpoch(
+  deps: MigrationControllerDeps,
   migration: Migration,
-  links: Links,
+  links: HubLinks,
 ): Promise<Migration | undefined> {
-  const epoch = epochOf(migration);
-  const isAsJudged = (current: Migration): boolean =>
-    epochOf(current) === epoch &&
-    !isLive(current) &&
-    !isAtRest(current) &&
+  const epoch = currentMigrationEpoch(migration);
+  const isUnchanged = (current: Migration): boolean =>
+    currentMigrationEpoch(current) === epoch &&
+    !isMigrationLive(current) &&
+    !isMigrationIdle(current) &&
     current.metadata.deletionTimestamp === undefined &&
     canonicalJson(current.spec) === canonicalJson(migration.spec);
   await deps.writer.metadata(deps.migrations, refOf(migration), (current) =>
-    isAsJudged(current)
-      ? { finalizers: [...foreignFinalizers(current), MIGRATION_FINALIZERS.own] }
+    isUnchanged(current)
+      ? { finalizers: [...nonMigrationFinalizers(current), MIGRATION_FINALIZERS.own] }
       : undefined,
   );
-  const obstacle = await takeTurn(deps, migration, links);
-  return writeStatus(deps, migration, (current, now) => {
-    if (!isAsJudged(current)) return undefined;
-    if (obstacle === undefined) return begun(current.status, nextRecord(migration), now);
-    const waiting = stageCondition('Pending', { reason: 'Waiting', message: `waiting for ${obstacle}` });
-    return withConditions(
+  const blocker = await acquireTurn(deps, migration, links);
+  return writeMigrationStatus(deps, migration, (current, now) => {
+    if (!isUnchanged(current)) return undefined;
+    if (blocker === undefined) return buildEpochStartStatus(current.status, nextRecord(migration), now);
+    const waiting = buildStageCondition('Pending', { reason: 'Waiting', message: `waiting for ${blocker}` });
+    return withMigrationConditions(
       current.status,
-      [hasEnded(current) ? { ...waiting, type: 'Progressing' } : waiting],
+      [hasMigrationEnded(current) ? { ...waiting, type: 'Progressing' } : waiting],
       now,
     );
   });
 }
 
-function nextRecord(migration: Migration): RunRecord {
+function nextRecord(migration: Migration): MigrationRunRecord {
   const phase = migration.status?.phase;
-  const record = { uid: objectRefOf(migration).uid, epoch: epochOf(migration), ...pairOf(migration) };
-  if (!isEndPhase(phase)) return { ...record, operation: 'Migrate' };
-  return { ...record, operation: requestOf(migration) === 'clean' ? 'Clean' : 'Rollback', endsIn: phase };
+  const record = {
+    uid: migrationObjectRef(migration).uid,
+    epoch: currentMigrationEpoch(migration),
+    ...hubPairOf(migration),
+  };
+  if (!isMigrationEndPhase(phase)) return { ...record, operation: 'Migrate' };
+  return {
+    ...record,
+    operation: migrationRequestOf(migration) === 'clean' ? 'Clean' : 'Rollback',
+    endsIn: phase,
+  };
 }
 
 /** @returns what the migration is waiting for, or undefined once it holds its locks */
-async function takeTurn(
-  { config, locks, migrations }: MigrationDeps,
+async function acquireTurn(
+  { config, locks, migrations }: MigrationControllerDeps,
   migration: Migration,
-  links: Links,
+  links: HubLinks,
 ): Promise<string | undefined> {
-  const contender = (one: Migration): Contender => ({
+  const toQueued = (one: Migration): QueuedMigration => ({
     key: keyOf(one),
     created: one.metadata.creationTimestamp ?? '',
-    isLive: isLive(one),
-    ...pairOf(one),
+    isLive: isMigrationLive(one),
+    ...hubPairOf(one),
   });
-  const waits = ({ metadata }: Migration): boolean =>
+  const isQueued = ({ metadata }: Migration): boolean =>
     metadata.deletionTimestamp === undefined &&
     config['migration-namespaces'].includes(metadata.namespace ?? '');
   const others = migrations
     .list()
     .filter(
-      (other) => keyOf(other) !== keyOf(migration) && !isAtRest(other) && (isLive(other) || waits(other)),
+      (other) =>
+        keyOf(other) !== keyOf(migration) &&
+        !isMigrationIdle(other) &&
+        (isMigrationLive(other) || isQueued(other)),
     );
   // An agent that uses CloudEvents serves only one migration at a time in each role.
   const scope =
     config['migration-queue'] === 'pair' && links.events !== undefined ? 'roles' : config['migration-queue'];
-  const holder = { ...objectRefOf(migration), epoch: epochOf(migration) };
-  const ahead = waitsFor(contender(migration), others.map(contender), {
+  const holder = { ...migrationObjectRef(migration), epoch: currentMigrationEpoch(migration) };
+  const ahead = findQueueBlocker(toQueued(migration), others.map(toQueued), {
     scope,
     maxLive: config['max-migrations'],
   });
   if (ahead !== undefined && !(await locks.holdsAny(holder))) return ahead;
-  return locks.acquire(resourcesOf(pairOf(migration), scope), holder);
+  return locks.acquire(lockResourcesFor(hubPairOf(migration), scope), holder);
 }

@@ -1,64 +1,70 @@
 /** Pure functions that derive state from a migration. */
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
-import { recordOf } from '../../api/migration/run-record.js';
+import { readMigrationRunRecord } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
-import { isEndPhase } from '../../api/migration/stages.js';
+import { isMigrationEndPhase } from '../../api/migration/stages.js';
 import type { ObjectRef } from '../../workflows/core/contract.js';
 import { migrationWorkflowId } from '../../workflows/migration/contract.js';
 
 /** The reference by which a run identifies its migration. */
-export const objectRefOf = ({ metadata: { namespace = '', name, uid = '' } }: Migration): ObjectRef => ({
+export const migrationObjectRef = ({
+  metadata: { namespace = '', name, uid = '' },
+}: Migration): ObjectRef => ({
   namespace,
   name,
   uid,
 });
 
 /** Returns the unvalidated value of the request annotation (M6.4). */
-export const requestOf = ({ metadata }: Migration): string | undefined =>
+export const migrationRequestOf = ({ metadata }: Migration): string | undefined =>
   metadata.annotations?.[MIGRATION_ANNOTATIONS.request];
 
-export const hasEnded = ({ status }: Migration): boolean => isEndPhase(status?.phase);
+export const hasMigrationEnded = ({ status }: Migration): boolean => isMigrationEndPhase(status?.phase);
 
 /** Whether the migration has ended and no further epoch is requested. */
-export const isAtRest = (migration: Migration): boolean =>
-  hasEnded(migration) &&
-  (requestOf(migration) === undefined || migration.metadata.deletionTimestamp !== undefined);
+export const isMigrationIdle = (migration: Migration): boolean =>
+  hasMigrationEnded(migration) &&
+  (migrationRequestOf(migration) === undefined || migration.metadata.deletionTimestamp !== undefined);
 
 /** Whether an epoch is in progress. */
-export const isLive = (migration: Migration): boolean =>
-  !hasEnded(migration) && recordOf(migration) !== undefined;
+export const isMigrationLive = (migration: Migration): boolean =>
+  !hasMigrationEnded(migration) && readMigrationRunRecord(migration) !== undefined;
 
 /** Returns the epoch in progress, or else the one that would start next. */
-export const epochOf = (migration: Migration): number =>
-  (recordOf(migration)?.epoch ?? 0) + (isLive(migration) ? 0 : 1);
+export const currentMigrationEpoch = (migration: Migration): number =>
+  (readMigrationRunRecord(migration)?.epoch ?? 0) + (isMigrationLive(migration) ? 0 : 1);
 
-/** Returns the workflow ID for {@link epochOf}. */
-export const workflowIdOf = (cluster: string, migration: Migration): string =>
-  migrationWorkflowId(cluster, objectRefOf(migration), epochOf(migration));
+/** Returns the workflow ID for {@link currentMigrationEpoch}. */
+export const currentMigrationWorkflowId = (cluster: string, migration: Migration): string =>
+  migrationWorkflowId(cluster, migrationObjectRef(migration), currentMigrationEpoch(migration));
 
 /**
  * Returns the source and target hubs. Once the migration has started, they come from the run record, regardless of
  * later changes to the spec.
  */
-export function pairOf(migration: Migration): { from: string; to: string } {
+export function hubPairOf(migration: Migration): { from: string; to: string } {
   // Global Hub's own CRD admits objects without a spec.
-  const { from, to } = { ...migration.spec, ...recordOf(migration) };
+  const { from, to } = { ...migration.spec, ...readMigrationRunRecord(migration) };
   return { from, to };
 }
 
 /** Returns the correct values of any run record annotations that are missing or were changed (M1.2). */
-export function staleAnnotations(cluster: string, migration: Migration): Record<string, string> {
-  const record = recordOf(migration);
+export function staleRecordAnnotations(cluster: string, migration: Migration): Record<string, string> {
+  const record = readMigrationRunRecord(migration);
   if (record?.runId === undefined) return {};
-  const wanted = {
+  const desired = {
     [ANNOTATIONS.stamp]: record.uid,
     [MIGRATION_ANNOTATIONS.epoch]: String(record.epoch),
-    [MIGRATION_ANNOTATIONS.workflowId]: migrationWorkflowId(cluster, objectRefOf(migration), record.epoch),
+    [MIGRATION_ANNOTATIONS.workflowId]: migrationWorkflowId(
+      cluster,
+      migrationObjectRef(migration),
+      record.epoch,
+    ),
     [MIGRATION_ANNOTATIONS.runId]: record.runId,
     [MIGRATION_ANNOTATIONS.temporal]: `${record.clusterId ?? ''}/${record.namespaceId ?? ''}`,
   };
   return Object.fromEntries(
-    Object.entries(wanted).filter(([key, value]) => migration.metadata.annotations?.[key] !== value),
+    Object.entries(desired).filter(([key, value]) => migration.metadata.annotations?.[key] !== value),
   );
 }

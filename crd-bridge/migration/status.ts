@@ -1,14 +1,23 @@
 /** Pure functions that project a run's updates into status. */
-import { conditionOf, recordCondition, type RunRecord } from '../../api/migration/run-record.js';
+import {
+  findMigrationCondition,
+  buildRunRecordCondition,
+  type MigrationRunRecord,
+} from '../../api/migration/run-record.js';
 import type { MigrationStatus } from '../../api/migration/schema.js';
-import { isEndPhase, PHASES, STAGES, type Stage } from '../../api/migration/stages.js';
-import type { MigrationUpdate, StageState } from '../../workflows/migration/contract.js';
+import {
+  isMigrationEndPhase,
+  MIGRATION_PHASES,
+  MIGRATION_STAGES,
+  type MigrationStage,
+} from '../../api/migration/stages.js';
+import type { MigrationUpdate, MigrationStageState } from '../../workflows/migration/contract.js';
 import { setCondition, type ConditionUpdate } from '../core/conditions.js';
 
 type Status = MigrationStatus | undefined;
 
 /** Sets conditions. A condition's timestamps change only when the condition does. */
-export function withConditions(
+export function withMigrationConditions(
   status: Status,
   updates: readonly ConditionUpdate[],
   now: string,
@@ -25,80 +34,101 @@ export function withConditions(
   return { phase: 'Pending', ...status, conditions };
 }
 
-export function stageCondition(stage: Stage, { reason, message }: StageState): ConditionUpdate {
-  const { type, done } = STAGES[stage];
+export function buildStageCondition(
+  stage: MigrationStage,
+  { reason, message }: MigrationStageState,
+): ConditionUpdate {
+  const { type, done } = MIGRATION_STAGES[stage];
   return reason === 'Done'
     ? { type, status: 'True', reason: done, message }
     : { type, status: 'False', reason, message };
 }
 
 /** The Progressing condition when nothing is blocking the run. */
-export const PROGRESSING: ConditionUpdate = {
+export const PROGRESSING_CONDITION: ConditionUpdate = {
   type: 'Progressing',
   status: 'True',
   reason: 'Running',
   message: 'the run is in progress',
 };
 
-export function begun(status: Status, record: RunRecord, now: string): MigrationStatus {
-  const stages: Stage[] =
+export function buildEpochStartStatus(
+  status: Status,
+  record: MigrationRunRecord,
+  now: string,
+): MigrationStatus {
+  const stages: MigrationStage[] =
     record.operation === 'Rollback'
       ? ['Rollbacking', 'Cleaning']
       : [record.operation === 'Clean' ? 'Cleaning' : 'Validating'];
   const running = { reason: 'Running', message: 'the migration has not ended yet' };
   const updates: ConditionUpdate[] = [
-    stageCondition('Pending', { reason: 'Done', message: 'the migration has started' }),
-    recordCondition(record),
-    PROGRESSING,
+    buildStageCondition('Pending', { reason: 'Done', message: 'the migration has started' }),
+    buildRunRecordCondition(record),
+    PROGRESSING_CONDITION,
     { type: 'Finished', status: 'False', ...running },
     ...(record.epoch === 1 ? [{ type: 'Succeeded', status: 'Unknown' as const, ...running }] : []),
-    ...stages.map((stage) => stageCondition(stage, { reason: 'Waiting', message: 'not started yet' })),
+    ...stages.map((stage) => buildStageCondition(stage, { reason: 'Waiting', message: 'not started yet' })),
   ];
-  return { ...withConditions(status, updates, now), phase: stages[0] };
+  return { ...withMigrationConditions(status, updates, now), phase: stages[0] };
 }
 
 /**
  * Merges an update into status. Returns undefined for a stale update: within an epoch, phases only advance and an end
  * phase is final.
  */
-export function merged(
+export function mergeMigrationStatus(
   status: Status,
   update: Pick<MigrationUpdate, 'phase' | 'stages'>,
   now: string,
 ): MigrationStatus | undefined {
   const { phase } = update;
-  if (isEndPhase(status?.phase) || PHASES.indexOf(phase) < PHASES.indexOf(status?.phase ?? 'Pending'))
+  if (
+    isMigrationEndPhase(status?.phase) ||
+    MIGRATION_PHASES.indexOf(phase) < MIGRATION_PHASES.indexOf(status?.phase ?? 'Pending')
+  )
     return undefined;
-  const stages = Object.entries(update.stages).map(([stage, state]) => stageCondition(stage as Stage, state));
-  const isOver = ({ type }: ConditionUpdate): boolean =>
-    (conditionOf({ status }, type)?.reason ?? 'Waiting') !== 'Waiting';
+  const stages = Object.entries(update.stages).map(([stage, state]) =>
+    buildStageCondition(stage as MigrationStage, state),
+  );
+  const hasStageEnded = ({ type }: ConditionUpdate): boolean =>
+    (findMigrationCondition({ status }, type)?.reason ?? 'Waiting') !== 'Waiting';
   const next = {
-    ...withConditions(
+    ...withMigrationConditions(
       status,
-      stages.filter((stage) => stage.reason !== 'Waiting' || !isOver(stage)),
+      stages.filter((stage) => stage.reason !== 'Waiting' || !hasStageEnded(stage)),
       now,
     ),
     phase,
   };
-  return withConditions(next, isEndPhase(phase) ? verdict(next) : [PROGRESSING], now);
+  return withMigrationConditions(
+    next,
+    isMigrationEndPhase(phase) ? buildFinalConditions(next) : [PROGRESSING_CONDITION],
+    now,
+  );
 }
 
 /** The first failed stage supplies the reason why the migration failed. */
-function verdict(status: MigrationStatus): ConditionUpdate[] {
-  const stages = Object.values(STAGES).flatMap(({ type }) => conditionOf({ status }, type) ?? []);
+function buildFinalConditions(status: MigrationStatus): ConditionUpdate[] {
+  const stages = Object.values(MIGRATION_STAGES).flatMap(
+    ({ type }) => findMigrationCondition({ status }, type) ?? [],
+  );
   const failed = stages.find((stage) => stage.status === 'False' && stage.reason !== 'Waiting');
   const isCompleted = status.phase === 'Completed';
   const { reason, message } = isCompleted
     ? { reason: 'Completed', message: 'all clusters have been migrated' }
     : (failed ??
-      conditionOf({ status }, 'Succeeded') ?? { reason: 'Error', message: 'the migration has failed' });
+      findMigrationCondition({ status }, 'Succeeded') ?? {
+        reason: 'Error',
+        message: 'the migration has failed',
+      });
   const finished = { reason: status.phase ?? 'Failed', message: 'the migration has ended' };
   const unreached = stages.filter(
-    ({ type, reason: why }) => why === 'Waiting' && type === STAGES.Cleaning.type,
+    ({ type, reason: stageReason }) => stageReason === 'Waiting' && type === MIGRATION_STAGES.Cleaning.type,
   );
   return [
     ...unreached.map(() =>
-      stageCondition('Cleaning', { reason: 'Error', message: 'the run ended before Cleaning' }),
+      buildStageCondition('Cleaning', { reason: 'Error', message: 'the run ended before Cleaning' }),
     ),
     { type: 'Succeeded', status: isCompleted ? 'True' : 'False', reason, message },
     { type: 'Finished', status: 'True', ...finished },

@@ -2,7 +2,7 @@
  * The bridge's informer caches of hub objects. A hub has thousands of large ManifestWorks and views, so only the fields
  * that the bridge reads are kept.
  */
-import { isVrg, listOf, vrgInWork } from '../../api/placement/managed-objects.js';
+import { isVrg, objectsInList, vrgInWork } from '../../api/placement/managed-objects.js';
 import { DRPC, OCM_APIS, RAMEN_API } from '../../api/placement/names.js';
 import type {
   DRCluster,
@@ -15,9 +15,9 @@ import type {
   PlacementDecision,
 } from '../../api/placement/types.js';
 import type { Cacheable, Informer } from '../../kube/informer.js';
-import type { CacheMaker } from '../core/caches.js';
+import type { CacheFactory } from '../core/caches.js';
 
-export const placementCaches = (cache: CacheMaker): PlacementCaches => ({
+export const createPlacementCaches = (cache: CacheFactory): PlacementCaches => ({
   controls: cache<DRPlacementControl>(DRPC),
   policies: cache<DRPolicy>({ apiVersion: RAMEN_API, kind: 'DRPolicy' }),
   clusters: cache<DRCluster>({ apiVersion: RAMEN_API, kind: 'DRCluster' }),
@@ -43,7 +43,10 @@ export interface PlacementCaches {
   views: Informer<ManagedClusterView>;
 }
 
-const lean = <M extends Cacheable['metadata']>(metadata: M): M => ({ ...metadata, managedFields: undefined });
+const withoutManagedFields = <M extends Cacheable['metadata']>(metadata: M): M => ({
+  ...metadata,
+  managedFields: undefined,
+});
 
 /** Keeps only the field managers of the status, which holds the decisions. */
 function trimDecision(decision: PlacementDecision): PlacementDecision {
@@ -57,9 +60,9 @@ function trimWork(work: ManifestWork): ManifestWork {
   const vrg = vrgInWork(work);
   return {
     ...work,
-    metadata: lean(work.metadata),
+    metadata: withoutManagedFields(work.metadata),
     spec: { workload: { manifests: vrg === undefined ? [] : [{ ...vrg }] } },
-    status: { conditions: listOf(work.status?.conditions).filter(({ type }) => type === 'Applied') },
+    status: { conditions: objectsInList(work.status?.conditions).filter(({ type }) => type === 'Applied') },
   };
 }
 
@@ -67,7 +70,10 @@ function trimView(view: ManagedClusterView): ManagedClusterView {
   const { conditions, result } = view.status ?? {};
   return {
     ...view,
-    metadata: lean(view.metadata),
-    status: { conditions, ...(isVrg(result) && { result: { ...result, metadata: lean(result.metadata) } }) },
+    metadata: withoutManagedFields(view.metadata),
+    status: {
+      conditions,
+      ...(isVrg(result) && { result: { ...result, metadata: withoutManagedFields(result.metadata) } }),
+    },
   };
 }

@@ -3,25 +3,25 @@ import type { RamenCondition } from '../../api/placement/types.js';
 import { setCondition, type ConditionUpdate } from '../core/conditions.js';
 
 /** Condition updates by type. An undefined entry leaves that condition unchanged. */
-export type Stated = Record<string, Omit<ConditionUpdate, 'type'> | undefined>;
+export type RamenConditionUpdates = Record<string, Omit<ConditionUpdate, 'type'> | undefined>;
 
-export const withConditions = (
+export const mergeRamenConditions = (
   conditions: readonly RamenCondition[] | undefined,
-  stated: Stated,
+  updates: RamenConditionUpdates,
   now: string,
 ): RamenCondition[] =>
-  Object.entries(stated).reduce(
+  Object.entries(updates).reduce(
     (list, [type, condition]) =>
       condition === undefined ? list : setCondition(list, { type, ...condition }, now),
     [...(conditions ?? [])] as Condition[],
   );
 
-const WORD = /^[A-Za-z]\w{0,199}$/;
+const IDENTIFIER = /^[A-Za-z]\w{0,199}$/;
 const MAX_CONDITIONS = 30;
 const MAX_MESSAGE = 1000;
 
 /** Normalizes a timestamp to a format that the API server accepts. Returns undefined if it is invalid. */
-export function timeOf(value: unknown): string | undefined {
+export function sanitizeTimestamp(value: unknown): string | undefined {
   const ms = typeof value === 'string' && /^\d{4}-/.test(value) ? Date.parse(value) : Number.NaN;
   return Number.isNaN(ms) ? undefined : new Date(ms).toISOString().replace(/\.\d+Z$/, 'Z');
 }
@@ -30,17 +30,20 @@ export function timeOf(value: unknown): string | undefined {
  * Makes a managed cluster's conditions conform to the hub's schema, so that one bad value cannot block the whole status
  * update.
  */
-export function wellFormed(conditions: readonly RamenCondition[], since: string): RamenCondition[] {
-  const isWord = (value: unknown): boolean => typeof value === 'string' && WORD.test(value);
-  const byType = new Map(conditions.filter(({ type }) => isWord(type)).map((one) => [one.type, one]));
+export function sanitizeRamenConditions(
+  conditions: readonly RamenCondition[],
+  since: string,
+): RamenCondition[] {
+  const isIdentifier = (value: unknown): boolean => typeof value === 'string' && IDENTIFIER.test(value);
+  const byType = new Map(conditions.filter(({ type }) => isIdentifier(type)).map((one) => [one.type, one]));
   return [...byType.values()]
     .slice(0, MAX_CONDITIONS)
     .map(({ type, status, reason, message, lastTransitionTime, observedGeneration = -1 }) => ({
       type,
       status: status === 'True' || status === 'False' ? status : 'Unknown',
-      reason: isWord(reason) ? reason : 'Unknown',
+      reason: isIdentifier(reason) ? reason : 'Unknown',
       message: typeof message === 'string' ? message.slice(0, MAX_MESSAGE) : '',
-      lastTransitionTime: timeOf(lastTransitionTime) ?? since,
+      lastTransitionTime: sanitizeTimestamp(lastTransitionTime) ?? since,
       ...(Number.isSafeInteger(observedGeneration) && observedGeneration >= 0 && { observedGeneration }),
     }));
 }

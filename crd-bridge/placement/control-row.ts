@@ -1,7 +1,7 @@
 /** The DRPlacementControl controller. Each object has a workflow for its whole lifetime (P16). */
-import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
-import { conditionOf, isAtRest } from '../../api/placement/control.js';
-import { leaseKey } from '../../api/placement/lease.js';
+import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
+import { findRamenCondition, isDrpcIdle } from '../../api/placement/control.js';
+import { ramenLeaseKey } from '../../api/placement/lease.js';
 import { DRPC, RAMEN_FINALIZERS, RECORDED_ANNOTATIONS } from '../../api/placement/names.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import { SIGNALS, taskQueues } from '../../workflows/core/contract.js';
@@ -12,59 +12,67 @@ import {
   type PlacementUpdate,
 } from '../../workflows/placement/contract.js';
 import type { EntityProjection } from '../core/entity-mirror.js';
-import { entityRow } from '../core/entity-row.js';
+import { createEntityController } from '../core/entity-row.js';
 import type { EntityKind } from '../core/entity.js';
 import { keyOf, refOf } from '../core/object-ref.js';
-import { wakeOn, type Row } from '../core/row.js';
-import { controlLooks, ownerKeys, whenClusterChanges } from './control-looks.js';
-import { sequenceOf, stating, withProtection, withUpdate } from './control-status.js';
-import { timesOf, type PlacementDeps } from './deps.js';
-import { createPlacementMetrics } from './metrics.js';
-import { createPacing } from './pacing.js';
+import { enqueueOn, type Controller } from '../core/row.js';
+import { drpcRefreshTriggers, drpcOwnerKeys, enqueueOnAvailabilityChange } from './control-looks.js';
 import {
-  digestOf,
+  drpcStatusSequence,
+  setDrpcConditions,
+  applyProtectionStatus,
+  applyDrpcUpdate,
+} from './control-status.js';
+import { placementTimesOf, type PlacementControllerDeps } from './deps.js';
+import { createPlacementMetrics } from './metrics.js';
+import { createPlacementPacing } from './pacing.js';
+import {
+  placementDigestOf,
   labelForBackup,
-  recordEvents,
-  refuseWhileOriginalRuns,
-  viewOf,
-  whenOriginalStops,
+  recordPlacementEvents,
+  assertRamenStopped,
+  ramenEntityView,
+  enqueueWhenRamenStops,
 } from './ramen-entity.js';
-import { createRequests, type Requests } from './requests.js';
-import { createControlReview } from './review.js';
+import { createDrpcRequestHandler, type DrpcRequestHandler } from './requests.js';
+import { createDrpcReview } from './review.js';
 
-export function controlRow(deps: PlacementDeps): Row {
+export function createDrpcController(deps: PlacementControllerDeps): Controller {
   const { caches, writer } = deps;
-  const requests = createRequests(deps);
-  const pacing = createPacing(() => deps.kube.get(leaseKey(deps.config['ramen-namespace'])));
-  return entityRow(deps, {
+  const requests = createDrpcRequestHandler(deps);
+  const pacing = createPlacementPacing(() => deps.kube.get(ramenLeaseKey(deps.config['ramen-namespace'])));
+  return createEntityController(deps, {
     cache: caches.controls,
     kind: controlKind(deps, requests),
     projection: controlProjection(deps),
     async around(control, reconcile) {
-      if (deps.isOriginalRunning() || !pacing.admits(control)) return undefined;
-      await followPlacement(deps, control);
+      if (deps.isRamenRunning() || !pacing.admits(control)) return undefined;
+      await deleteWithPlacement(deps, control);
       await writer.status(caches.controls, refOf(control), (current) =>
-        sequenceOf(current, Date.now()) === undefined
+        drpcStatusSequence(current, Date.now()) === undefined
           ? undefined
-          : withProtection(current, caches, new Date().toISOString()),
+          : applyProtectionStatus(current, caches, new Date().toISOString()),
       );
-      const again = await requests.around(control, reconcile);
-      await clearTrouble(deps, control);
-      return again;
+      const requeueMs = await requests.around(control, reconcile);
+      await clearProblem(deps, control);
+      return requeueMs;
     },
-    wakes: [
+    watches: [
       pacing,
-      whenOriginalStops(deps, caches.controls),
-      whenClusterChanges(caches),
-      wakeOn(caches.views, ({ object }) => ownerKeys(object)),
-      wakeOn(caches.placements, ({ object }) => ownerKeys(object)),
+      enqueueWhenRamenStops(deps, caches.controls),
+      enqueueOnAvailabilityChange(caches),
+      enqueueOn(caches.views, ({ object }) => drpcOwnerKeys(object)),
+      enqueueOn(caches.placements, ({ object }) => drpcOwnerKeys(object)),
     ],
-    looks: controlLooks(deps),
-    review: () => createControlReview(deps),
+    refreshWatches: drpcRefreshTriggers(deps),
+    review: () => createDrpcReview(deps),
   });
 }
 
-function controlKind(deps: PlacementDeps, requests: Requests): EntityKind<DRPlacementControl> {
+function controlKind(
+  deps: PlacementControllerDeps,
+  requests: DrpcRequestHandler,
+): EntityKind<DRPlacementControl> {
   const { caches, cluster, config, temporal, writer } = deps;
   return {
     words: { one: 'placement', several: 'placements' },
@@ -75,12 +83,14 @@ function controlKind(deps: PlacementDeps, requests: Requests): EntityKind<DRPlac
     actsWhileDeleting: true,
     retiresUnstarted: true,
     view: (control) => ({
-      ...viewOf(control, RAMEN_FINALIZERS.drpc),
+      ...ramenEntityView(control, RAMEN_FINALIZERS.drpc),
       // An observedGeneration that Ramen wrote does not count as observed by the workflow.
       observed:
-        sequenceOf(control, Date.now()) === undefined ? undefined : control.status?.observedGeneration,
-      isIdle: isAtRest(control),
-      adopt: requests.asksToAdopt(control),
+        drpcStatusSequence(control, Date.now()) === undefined
+          ? undefined
+          : control.status?.observedGeneration,
+      isIdle: isDrpcIdle(control),
+      adopt: requests.requestsAdoption(control),
     }),
     desired: ({ spec }) => ({
       spec: {
@@ -88,12 +98,12 @@ function controlKind(deps: PlacementDeps, requests: Requests): EntityKind<DRPlac
         preferredCluster: spec.preferredCluster,
         failoverCluster: spec.failoverCluster,
         dryRun: spec.dryRun,
-        digest: digestOf(spec),
+        digest: placementDigestOf(spec),
         isDiscovered: (spec.protectedNamespaces ?? []).length > 0,
         policy: spec.drPolicyRef.name,
         placement: spec.placementRef.name,
         searchAttributes: temporal.searchAttributes,
-        times: timesOf(config),
+        times: placementTimesOf(config),
       } satisfies PlacementDesired,
     }),
     async prepareStart(control) {
@@ -101,16 +111,16 @@ function controlKind(deps: PlacementDeps, requests: Requests): EntityKind<DRPlac
       return { kind: 'start' };
     },
     withEnd: () => undefined,
-    async held(control, reason, trouble) {
+    async held(control, reason, problem) {
       const { name, namespace = '' } = control.metadata;
       const message =
         reason === 'TemporalMismatch'
-          ? `${trouble}, or, if that Temporal is lost, run: drover placement resolve ${name} adopt -n ${namespace}`
-          : trouble;
+          ? `${problem}, or, if that Temporal is lost, run: drover placement resolve ${name} adopt -n ${namespace}`
+          : problem;
       await writer.status(caches.controls, refOf(control), (current) =>
-        conditionOf(current, 'Progressing')?.reason === reason
+        findRamenCondition(current, 'Progressing')?.reason === reason
           ? undefined
-          : stating(
+          : setDrpcConditions(
               current.status,
               { Progressing: { status: 'False', reason, message } },
               new Date().toISOString(),
@@ -120,32 +130,32 @@ function controlKind(deps: PlacementDeps, requests: Requests): EntityKind<DRPlac
   };
 }
 
-function controlProjection(deps: PlacementDeps): EntityProjection<DRPlacementControl> {
+function controlProjection(deps: PlacementControllerDeps): EntityProjection<DRPlacementControl> {
   const { stepSeconds } = createPlacementMetrics(deps.metrics.registry, deps.caches);
   return {
     merge(control, update) {
       const now = new Date().toISOString();
-      return withProtection(
-        { ...control, status: withUpdate(control, update as PlacementUpdate, now) },
+      return applyProtectionStatus(
+        { ...control, status: applyDrpcUpdate(control, update as PlacementUpdate, now) },
         deps.caches,
         now,
       );
     },
     mark(control) {
-      const sequence = sequenceOf(control, Date.now());
+      const sequence = drpcStatusSequence(control, Date.now());
       return sequence === undefined
         ? undefined
-        : { epoch: annotatedEpoch(control.metadata)?.epoch ?? 0, sequence };
+        : { epoch: parseEpochAnnotation(control.metadata)?.epoch ?? 0, sequence };
     },
-    withMark: (status, _speaker, { sequence }) => ({
+    withMark: (status, _source, { sequence }) => ({
       ...status,
       lastUpdateTime: new Date(sequence).toISOString(),
     }),
     recordable: (key) => RECORDED_ANNOTATIONS.includes(key),
-    admit: () => refuseWhileOriginalRuns(deps),
-    written(control, said) {
-      const { events, ended = [] } = said.update as PlacementUpdate;
-      recordEvents(deps, control, said, events);
+    admit: () => assertRamenStopped(deps),
+    written(control, report) {
+      const { events, ended = [] } = report.update as PlacementUpdate;
+      recordPlacementEvents(deps, control, report, events);
       for (const { action, step, seconds } of ended) stepSeconds.observe({ action, step }, seconds);
     },
   };
@@ -155,20 +165,27 @@ function controlProjection(deps: PlacementDeps): EntityProjection<DRPlacementCon
  * Deletes a DRPlacementControl when its Placement is deleted. Its finalizer holds the Placement until protection has
  * been removed (P12.1).
  */
-async function followPlacement({ caches, kube }: PlacementDeps, control: DRPlacementControl): Promise<void> {
+async function deleteWithPlacement(
+  { caches, kube }: PlacementControllerDeps,
+  control: DRPlacementControl,
+): Promise<void> {
   const { namespace, name, uid, deletionTimestamp } = control.metadata;
   const placement = caches.placements.get(namespace, control.spec.placementRef.name ?? '');
   if (deletionTimestamp !== undefined || placement?.metadata.deletionTimestamp === undefined) return;
-  if (ownerKeys(placement).includes(keyOf(control))) await kube.delete({ ...DRPC, namespace, name }, { uid });
+  if (drpcOwnerKeys(placement).includes(keyOf(control)))
+    await kube.delete({ ...DRPC, namespace, name }, { uid });
 }
 
 /**
  * If the bridge overwrote the Progressing condition with a problem of its own, sends a refresh signal. The workflow
  * then notices the overwrite and reports its status again.
  */
-async function clearTrouble({ workflows }: PlacementDeps, control: DRPlacementControl): Promise<void> {
-  const progressing = conditionOf(control, 'Progressing');
-  const epoch = annotatedEpoch(control.metadata);
+async function clearProblem(
+  { workflows }: PlacementControllerDeps,
+  control: DRPlacementControl,
+): Promise<void> {
+  const progressing = findRamenCondition(control, 'Progressing');
+  const epoch = parseEpochAnnotation(control.metadata);
   if (epoch !== undefined && progressing !== undefined && progressing.observedGeneration === undefined)
     await workflows.signal(epoch.workflowId, SIGNALS.look);
 }

@@ -4,14 +4,14 @@ import type { Services } from '../core/services.js';
 import type { PlacementCaches } from './caches.js';
 
 /** Dependencies of the placement controllers. Their `gate` is closed while Ramen's hub operator is running. */
-export interface PlacementDeps extends Services {
+export interface PlacementControllerDeps extends Services {
   caches: PlacementCaches;
   /** True if Ramen's hub operator held its Lease at the last check, or if the Lease has not been checked yet (P1.4). */
-  isOriginalRunning: () => boolean;
+  isRamenRunning: () => boolean;
 }
 
 /** The timeouts and intervals passed to workflows (P11). */
-export function timesOf(config: BridgeConfig): PlacementTimes {
+export function placementTimesOf(config: BridgeConfig): PlacementTimes {
   const minute = config['placement-minute'];
   return {
     pollScale: minute / 60_000,

@@ -1,17 +1,17 @@
 /** Placement metrics (P10.6). The `ramen_…` metrics keep Ramen's names so that existing alerts keep working. */
 import type { Histogram, Registry } from 'prom-client';
 import { parseDuration } from '../../api/core/duration.js';
-import { conditionOf } from '../../api/placement/control.js';
+import { findRamenCondition } from '../../api/placement/control.js';
 import { schedulingIntervalMs } from '../../api/placement/policy.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import { createHistogram } from '../../runtime/histogram.js';
-import { readGauge } from '../core/read-gauge.js';
+import { createCallbackGauge } from '../core/read-gauge.js';
 import type { PlacementCaches } from './caches.js';
 
-const OBJECT = ['obj_type', 'obj_name', 'obj_namespace'] as const;
-type Label = (typeof OBJECT)[number] | 'policyname' | 'scheduling_interval' | 'state';
+const OBJECT_LABELS = ['obj_type', 'obj_name', 'obj_namespace'] as const;
+type Label = (typeof OBJECT_LABELS)[number] | 'policyname' | 'scheduling_interval' | 'state';
 
-const OF_CONTROLS: readonly {
+const DRPC_GAUGES: readonly {
   name: string;
   help: string;
   labelNames: readonly Label[];
@@ -20,31 +20,31 @@ const OF_CONTROLS: readonly {
   {
     name: 'ramen_last_sync_timestamp_seconds',
     help: 'When the volumes of an application were last synced; 0 if never.',
-    labelNames: [...OBJECT, 'policyname', 'scheduling_interval'],
+    labelNames: [...OBJECT_LABELS, 'policyname', 'scheduling_interval'],
     value: ({ status }) => Date.parse(status?.lastGroupSyncTime ?? '') / 1000 || 0,
   },
   {
     name: 'ramen_last_sync_duration_seconds',
     help: 'Duration of the last sync.',
-    labelNames: [...OBJECT, 'scheduling_interval'],
+    labelNames: [...OBJECT_LABELS, 'scheduling_interval'],
     value: ({ status }) => (parseDuration(status?.lastGroupSyncDuration ?? '') ?? 0) / 1000,
   },
   {
     name: 'ramen_last_sync_data_bytes',
     help: 'Bytes transferred by the last sync.',
-    labelNames: [...OBJECT, 'scheduling_interval'],
+    labelNames: [...OBJECT_LABELS, 'scheduling_interval'],
     value: ({ status }) => status?.lastGroupSyncBytes ?? 0,
   },
   {
     name: 'ramen_workload_protection_status',
     help: '1 while the Protected condition is True.',
-    labelNames: OBJECT,
-    value: (control) => Number(conditionOf(control, 'Protected')?.status === 'True'),
+    labelNames: OBJECT_LABELS,
+    value: (control) => Number(findRamenCondition(control, 'Protected')?.status === 'True'),
   },
   {
     name: 'ramen_progression_state',
     help: '1 while a user must clean up the previous primary cluster.',
-    labelNames: [...OBJECT, 'state'],
+    labelNames: [...OBJECT_LABELS, 'state'],
     value: ({ status }) => Number(status?.progression === 'WaitOnUserToCleanUp'),
   },
 ];
@@ -70,11 +70,11 @@ export function createPlacementMetrics(
     };
     return Object.fromEntries(names.map((name) => [name, all[name]]));
   };
-  for (const metric of OF_CONTROLS)
-    readGauge(registry, metric).add(() =>
+  for (const metric of DRPC_GAUGES)
+    createCallbackGauge(registry, metric).add(() =>
       controls().map((control) => [labelsOf(control, metric.labelNames), metric.value(control)]),
     );
-  readGauge(registry, {
+  createCallbackGauge(registry, {
     name: 'ramen_policy_schedule_interval_seconds',
     help: 'Interval between syncs for a policy.',
     labelNames: ['policyname'],
@@ -83,13 +83,13 @@ export function createPlacementMetrics(
       .list()
       .map((policy) => [{ policyname: policy.metadata.name }, schedulingIntervalMs(policy) / 1000]),
   );
-  readGauge(registry, {
+  createCallbackGauge(registry, {
     name: 'drover_placement_stuck',
     help: 'Placements whose Stuck condition is True, by reason.',
     labelNames: ['reason'],
   }).add(() =>
     controls().flatMap((control) => {
-      const stuck = conditionOf(control, 'Stuck');
+      const stuck = findRamenCondition(control, 'Stuck');
       return stuck?.status === 'True' ? [[{ reason: stuck.reason }, 1] as const] : [];
     }),
   );

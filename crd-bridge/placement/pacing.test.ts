@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { DRPlacementControl } from '../../api/placement/types.js';
-import { createPacing } from './pacing.js';
+import { createPlacementPacing } from './pacing.js';
 
 const edited = (name: string, reason = 'Idle') =>
   ({
@@ -15,12 +15,12 @@ it.each([
 ])(
   'admits requests in order while the hub %s, and never delays one that changes a running plan [P11.4]',
   async (_, probe) => {
-    const pacing = createPacing(probe);
-    const woken: string[] = [];
-    pacing.connect({ add: (key) => void woken.push(key), addAfter: () => undefined });
+    const pacing = createPlacementPacing(probe);
+    const enqueued: string[] = [];
+    pacing.connect({ add: (key) => void enqueued.push(key), addAfter: () => undefined });
     const controls = [edited('a'), edited('b'), edited('c'), edited('moving', 'R4')];
     expect(controls.map((control) => pacing.admits(control))).toEqual([true, false, false, true]);
-    await expect.poll(() => woken, { timeout: 20_000 }).toEqual(['shop/b', 'shop/c']);
+    await expect.poll(() => enqueued, { timeout: 20_000 }).toEqual(['shop/b', 'shop/c']);
     expect(controls.every((control) => pacing.admits(control))).toBe(true);
   },
   30_000,

@@ -4,10 +4,10 @@
  * application would recover until nearly all of them had.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { conditionOf } from '../../api/placement/control.js';
+import { findRamenCondition } from '../../api/placement/control.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import { keyOf } from '../core/object-ref.js';
-import type { Wake } from '../core/row.js';
+import type { WatchHandler } from '../core/row.js';
 
 /**
  * The pause between two starts, as a multiple of the hub's read latency. An action makes around a hundred sequential
@@ -21,36 +21,36 @@ const PAUSE_IN_READS = 12;
 const MAX_PAUSE_MS = 3000;
 
 /** Also a watch handler, which enqueues the object that is next in line. */
-export interface Pacing extends Wake {
+export interface PlacementPacing extends WatchHandler {
   /** Whether the latest spec may be sent to the workflow now. A spec that redirects a running plan always may. */
   admits(control: DRPlacementControl): boolean;
 }
 
 /** @param probe reads a small object from the hub, to measure its latency */
-export function createPacing(probe: () => Promise<unknown>): Pacing {
+export function createPlacementPacing(probe: () => Promise<unknown>): PlacementPacing {
   const waiting = new Set<string>();
   const admitted = new Set<string>();
   let isPausing = false;
-  let wake: ((key: string) => void) | undefined;
+  let enqueue: ((key: string) => void) | undefined;
 
   async function admit(key: string): Promise<void> {
     isPausing = true;
     waiting.delete(key);
     admitted.add(key);
-    const began = performance.now();
+    const startedAt = performance.now();
     const pause = (ms: number): Promise<void> => sleep(ms, undefined, { ref: false });
-    const paced = (): Promise<void> => pause(PAUSE_IN_READS * (performance.now() - began));
+    const paced = (): Promise<void> => pause(PAUSE_IN_READS * (performance.now() - startedAt));
     await Promise.race([probe().then(paced, paced), pause(MAX_PAUSE_MS)]);
     isPausing = false;
     const [next] = waiting;
     if (next === undefined) return;
     void admit(next);
-    wake?.(next);
+    enqueue?.(next);
   }
 
   return {
     connect(queue) {
-      wake = (key) => queue.add(key);
+      enqueue = (key) => queue.add(key);
     },
     admits(control) {
       const key = keyOf(control);
@@ -68,5 +68,5 @@ export function createPacing(probe: () => Promise<unknown>): Pacing {
 }
 
 const hasNewRequest = (control: DRPlacementControl): boolean =>
-  conditionOf(control, 'Progressing')?.reason === 'Idle' &&
+  findRamenCondition(control, 'Progressing')?.reason === 'Idle' &&
   (control.status?.observedGeneration ?? 0) < (control.metadata.generation ?? 0);

@@ -3,54 +3,59 @@
  */
 import { ANNOTATIONS } from '../../api/core/group.js';
 import type { Refusal } from '../../api/core/refusal.js';
-import { homeOf, vrgNamespaceOf } from '../../api/placement/control.js';
-import { judgeRequest, judgeSpec, neighboursOf, type Surroundings } from '../../api/placement/judge.js';
+import { primaryClusterOf, vrgNamespaceOf } from '../../api/placement/control.js';
+import {
+  validateDrpcRequest,
+  validateDrpcSpec,
+  findDrpcNeighbors,
+  type DrpcValidationContext,
+} from '../../api/placement/judge.js';
 import { RAMEN_GROUP, RAMEN_LABELS, RECORDED_ANNOTATIONS } from '../../api/placement/names.js';
 import { isMetro } from '../../api/placement/policy.js';
-import { parseRequest } from '../../api/placement/requests.js';
+import { parsePlacementRequest } from '../../api/placement/requests.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
-import { createAccess, type Subject } from '../core/access.js';
-import { stampRequests, type AskedFor } from '../core/requests.js';
+import { createAccessChecker, type Subject } from '../core/access.js';
+import { stampRequests, type RequestedAction } from '../core/requests.js';
 import {
-  allowed,
+  allowedResponse,
   annotationPatch,
-  refusedBy,
+  forbiddenResponse,
   type ReviewRequest,
   type ReviewResponse,
 } from '../core/review.js';
 import type { KindReview } from '../core/row.js';
 import type { PlacementCaches } from './caches.js';
-import type { PlacementDeps } from './deps.js';
-import { CONTROL_REQUESTS } from './requests.js';
+import type { PlacementControllerDeps } from './deps.js';
+import { DRPC_REQUEST_RULES } from './requests.js';
 
 /** While Ramen's hub operator is running, every request is allowed unchanged. */
-export const createControlReview = (deps: PlacementDeps): KindReview => ({
-  validate: (request) => (deps.isOriginalRunning() ? allowed() : validate(deps, request)),
-  stamp: (request) => (deps.isOriginalRunning() ? allowed() : stamp(deps, request)),
+export const createDrpcReview = (deps: PlacementControllerDeps): KindReview => ({
+  validate: (request) => (deps.isRamenRunning() ? allowedResponse() : validate(deps, request)),
+  stamp: (request) => (deps.isRamenRunning() ? allowedResponse() : stamp(deps, request)),
 });
 
 /**
  * Rejects problems that only a spec change can fix. A problem that another object can fix is a warning, because that
  * object may be applied next.
  */
-function validate({ caches }: PlacementDeps, { object }: ReviewRequest): ReviewResponse {
-  if (object === undefined) return allowed();
+function validate({ caches }: PlacementControllerDeps, { object }: ReviewRequest): ReviewResponse {
+  if (object === undefined) return allowedResponse();
   // The API server has checked it against the schema.
   const control = object as unknown as DRPlacementControl;
-  const around = surroundingsOf(caches, control);
-  const [refusal] = judgeRequest(control, around);
-  if (refusal?.kind === 'refused') return refusedBy(refusal);
-  return allowed(
-    judgeSpec(control, around).flatMap(({ kind, message }) => (kind === 'awaited' ? [] : message)),
+  const context = buildValidationContext(caches, control);
+  const [refusal] = validateDrpcRequest(control, context);
+  if (refusal?.kind === 'refused') return forbiddenResponse(refusal);
+  return allowedResponse(
+    validateDrpcSpec(control, context).flatMap(({ kind, message }) => (kind === 'awaited' ? [] : message)),
   );
 }
 
-function surroundingsOf(caches: PlacementCaches, control: DRPlacementControl): Surroundings {
+function buildValidationContext(caches: PlacementCaches, control: DRPlacementControl): DrpcValidationContext {
   const { metadata, spec } = control;
   const policy = caches.policies.get(undefined, spec.drPolicyRef.name ?? '');
   return {
-    isDeployed: homeOf(control) !== undefined,
-    home: homeOf(control),
+    isDeployed: primaryClusterOf(control) !== undefined,
+    home: primaryClusterOf(control),
     vrgNamespace: vrgNamespaceOf(control),
     policy,
     isMetro: policy !== undefined && isMetro(policy),
@@ -65,35 +70,39 @@ function surroundingsOf(caches: PlacementCaches, control: DRPlacementControl): S
           one.metadata.labels?.[RAMEN_LABELS.placement] === spec.placementRef.name,
       ),
     works: [],
-    neighbours: neighboursOf(control, caches.controls.list(), caches.policies.list()),
+    neighbors: findDrpcNeighbors(control, caches.controls.list(), caches.policies.list()),
     opsNamespace: { kind: 'unread', message: 'the bridge does not read the Ramen config' },
     unsupported: {},
   };
 }
 
-async function stamp(deps: PlacementDeps, request: ReviewRequest): Promise<ReviewResponse> {
+async function stamp(deps: PlacementControllerDeps, request: ReviewRequest): Promise<ReviewResponse> {
   const { object, oldObject, namespace } = request;
-  if (object === undefined) return allowed();
+  if (object === undefined) return allowedResponse();
   const warnings: string[] = [];
-  const check = async (asked: AskedFor, subject: Subject): Promise<Refusal | undefined> => {
-    const read = parseRequest(asked);
-    if (read.verb === 'malformed') return { reason: 'RequestRefused', message: read.message };
+  const check = async (requested: RequestedAction, subject: Subject): Promise<Refusal | undefined> => {
+    const parsed = parsePlacementRequest(requested);
+    if (parsed.verb === 'malformed') return { reason: 'RequestRefused', message: parsed.message };
     const { authorization } = deps.config;
     const access = {
       group: RAMEN_GROUP,
       resource: 'drplacementcontrols',
-      verb: asked.verb,
+      verb: requested.verb,
       namespace,
       name: object.metadata.name,
     };
-    if (authorization === 'Off' || (await createAccess(deps.kube)(subject, access))) return undefined;
-    const message = `${subject.user} lacks the verb "${asked.verb}" on drplacementcontrols in namespace ${namespace}; ClusterRole drover-placement-operator grants it`;
+    if (authorization === 'Off' || (await createAccessChecker(deps.kube)(subject, access))) return undefined;
+    const message = `${subject.user} lacks the verb "${requested.verb}" on drplacementcontrols in namespace ${namespace}; ClusterRole drover-placement-operator grants it`;
     if (authorization === 'Enforce') return { reason: 'Forbidden', message };
     warnings.push(message);
     return undefined;
   };
-  const asked = await stampRequests(request, object, { rules: CONTROL_REQUESTS, sealer: deps.sealer, check });
-  if (asked.kind === 'refused') return asked.response;
+  const stamped = await stampRequests(request, object, {
+    rules: DRPC_REQUEST_RULES,
+    sealer: deps.sealer,
+    check,
+  });
+  if (stamped.kind === 'refused') return stamped.response;
   // A new object may be restored from a backup together with its plan. Adoption decides how much of that to trust
   // (P13.3).
   const guarded =
@@ -104,5 +113,5 @@ async function stamp(deps: PlacementDeps, request: ReviewRequest): Promise<Revie
   );
   if (oldObject !== undefined)
     warnings.push(...changed.map((key) => `annotation ${key} is managed by Drover and was left unchanged`));
-  return { allowed: true, warnings, patch: annotationPatch(object, { ...kept, ...asked.stamps }) };
+  return { allowed: true, warnings, patch: annotationPatch(object, { ...kept, ...stamped.stamps }) };
 }

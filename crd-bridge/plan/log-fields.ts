@@ -7,20 +7,26 @@ import type { DRPlan } from '../../api/plan/types.js';
 import { keyOf } from '../core/object-ref.js';
 import type { CachedExecution } from './types.js';
 
-export type RunFields = Readonly<{ execution: string; plan: string }>;
+export type ExecutionLogFields = Readonly<{ execution: string; plan: string }>;
 
-export const fieldsOf = (execution: Pick<CachedExecution, 'metadata' | 'spec'>): RunFields => ({
+export const executionLogFields = (
+  execution: Pick<CachedExecution, 'metadata' | 'spec'>,
+): ExecutionLogFields => ({
   execution: keyOf(execution),
   plan: execution.spec.planRef,
 });
 
-export const fieldsOfRun = (run: { namespace: string; name: string; plan: { name: string } }): RunFields => ({
+export const planRunLogFields = (run: {
+  namespace: string;
+  name: string;
+  plan: { name: string };
+}): ExecutionLogFields => ({
   execution: `${run.namespace}/${run.name}`,
   plan: run.plan.name,
 });
 
 /** Returns the log fields of the execution that holds a plan's lock. */
-export const fieldsOfHolder = (
+export const lockHolderLogFields = (
   { metadata }: Pick<DRPlan, 'metadata'>,
   { namespace = metadata.namespace, name }: Pick<ObjectReference, 'name' | 'namespace'>,
-): RunFields => ({ execution: `${namespace ?? ''}/${name}`, plan: metadata.name });
+): ExecutionLogFields => ({ execution: `${namespace ?? ''}/${name}`, plan: metadata.name });

@@ -4,15 +4,15 @@ import { ANNOTATIONS } from '../../api/core/group.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { RunDescription, RunMemo } from '../../client/runs/runs.js';
 import type { FinishUpdate } from '../../workflows/plan/contract-updates.js';
-import { createReplica } from './testing/replicas.js';
-import { createWorld, populate, workflow } from './testing/world.js';
-import type { World } from './testing/world.js';
+import { createInMemoryReplica } from './testing/replicas.js';
+import { createPlanTestWorld, seedPlanAndExecution, buildTestWorkflow } from './testing/world.js';
+import type { PlanTestWorld } from './testing/world.js';
 
 describe('a start', () => {
   it('locks the plan, starts the run and records it [S5.2]', async () => {
-    const world = createWorld();
-    populate(world);
-    await createReplica(world).reconcile();
+    const world = createPlanTestWorld();
+    seedPlanAndExecution(world);
+    await createInMemoryReplica(world).reconcile();
     expect(world.execution().status).toMatchObject({ phase: 'Running', temporal: { runId: 'r1' } });
     expect(world.plan().status?.currentExecution?.uid).toBe('execution-uid');
   });
@@ -25,34 +25,34 @@ describe('the start deadline', () => {
   ])(
     'uses the clock of the API server when it is five minutes %s the clock of the bridge [S5.9]',
     async (_, aheadMs) => {
-      const begun = async (secondsAgo: number, requestedAgo = secondsAgo) => {
-        const world = createWorld({ aheadMs });
+      const startWithAge = async (secondsAgo: number, requestedAgo = secondsAgo) => {
+        const world = createPlanTestWorld({ aheadMs });
         const ago = (seconds: number): string => new Date(world.kube.now() - seconds * 1000).toISOString();
-        populate(world, { creationTimestamp: ago(secondsAgo) });
+        seedPlanAndExecution(world, { creationTimestamp: ago(secondsAgo) });
         const execution = world.execution();
         execution.spec = { ...execution.spec, startDeadlineSeconds: 60, requestedAt: ago(requestedAgo) };
         world.put(execution);
-        await createReplica(world).reconcile();
+        await createInMemoryReplica(world).reconcile();
         return { status: world.execution().status, plan: world.plan().status, ago };
       };
-      const { status, plan, ago } = await begun(30);
+      const { status, plan, ago } = await startWithAge(30);
       expect(status).toMatchObject({ phase: 'Running' });
       // These timestamps order the runs, whichever replica wrote them.
       for (const started of [status?.startTime, plan?.executionHistory?.[0]?.startTime]) {
         expect(Math.abs(Date.parse(started ?? '') - Date.parse(ago(0)))).toBeLessThan(5_000);
       }
-      expect((await begun(90, 30)).status).toMatchObject({ reason: 'StartDeadlineExceeded' });
-      expect((await begun(30, 90)).status).toMatchObject({ reason: 'RequestTooOld' });
-      expect((await begun(30, -360)).status).toMatchObject({ reason: 'RequestedAhead' });
+      expect((await startWithAge(90, 30)).status).toMatchObject({ reason: 'StartDeadlineExceeded' });
+      expect((await startWithAge(30, 90)).status).toMatchObject({ reason: 'RequestTooOld' });
+      expect((await startWithAge(30, -360)).status).toMatchObject({ reason: 'RequestedAhead' });
     },
   );
 });
 
 describe('a start before the webhooks are ready', () => {
   it('waits and reports why, then rejects an execution that bypassed admission [S5.8]', async () => {
-    const world = createWorld();
-    populate(world);
-    const replica = createReplica(world);
+    const world = createPlanTestWorld();
+    seedPlanAndExecution(world);
+    const replica = createInMemoryReplica(world);
     Object.assign(replica.deps.settings.answers, { verified: true });
     replica.deps.admissionMissing = () => 'the webhooks are not registered';
     await replica.reconcile();
@@ -73,12 +73,12 @@ describe('a start before the webhooks are ready', () => {
 
 describe('a start that was interrupted after it locked the plan', () => {
   const interrupted = async () => {
-    const world = createWorld();
-    populate(world);
+    const world = createPlanTestWorld();
+    seedPlanAndExecution(world);
     world.once('start', '', () => {
       throw new Error('killed');
     });
-    const first = createReplica(world, { clusterId: 'this' });
+    const first = createInMemoryReplica(world, { clusterId: 'this' });
     await expect(first.reconcile()).rejects.toThrow('killed');
     expect(world.plan().status?.currentExecution?.uid).toBe('execution-uid');
     return world;
@@ -86,7 +86,7 @@ describe('a start that was interrupted after it locked the plan', () => {
 
   it('is not repeated in a different Temporal, which cannot know about the first attempt [SEC12] [S5.15]', async () => {
     const world = await interrupted();
-    const other = createReplica(world, { clusterId: 'another' });
+    const other = createInMemoryReplica(world, { clusterId: 'another' });
     await other.reconcile();
     expect(world.runsById.size).toBe(0);
     const { status } = world.execution();
@@ -107,16 +107,16 @@ describe('a start that was interrupted after it locked the plan', () => {
 
   it('resumes in the Temporal where it began', async () => {
     const world = await interrupted();
-    await createReplica(world, { clusterId: 'this' }).reconcile();
+    await createInMemoryReplica(world, { clusterId: 'this' }).reconcile();
     expect(world.execution().status).toMatchObject({ phase: 'Running' });
   });
 });
 
 describe('a rejection by a replica with stale caches', () => {
-  const late = (phase: string) => {
-    const world = createWorld();
-    populate(world);
-    const replica = createReplica(world);
+  const staleReplica = (phase: string) => {
+    const world = createPlanTestWorld();
+    seedPlanAndExecution(world);
+    const replica = createInMemoryReplica(world);
     const ended = world.execution();
     ended.metadata.annotations = { [ANNOTATIONS.stamp]: 'execution-uid' };
     ended.status = { phase, temporal: { workflowId: replica.kind.workflowId(ended), runId: 'r1' } };
@@ -131,13 +131,13 @@ describe('a rejection by a replica with stale caches', () => {
   };
 
   it('leaves an ended execution unchanged', async () => {
-    const { world, replica } = late('Succeeded');
+    const { world, replica } = staleReplica('Succeeded');
     await replica.reconcile();
     expect(world.execution().status?.phase).toBe('Succeeded');
   });
 
   it('neither ends nor cancels a running execution [SEC12]', async () => {
-    const { world, replica } = late('Running');
+    const { world, replica } = staleReplica('Running');
     const workflowId = replica.kind.workflowId(world.execution());
     world.runsById.set(workflowId, {
       workflowId,
@@ -152,9 +152,9 @@ describe('a rejection by a replica with stale caches', () => {
   });
 
   it('does not adopt a foreign workflow that has its workflow id, and unlocks the plan', async () => {
-    const world = createWorld();
-    populate(world);
-    const replica = createReplica(world);
+    const world = createPlanTestWorld();
+    seedPlanAndExecution(world);
+    const replica = createInMemoryReplica(world);
     const workflowId = replica.kind.workflowId(world.execution());
     world.runsById.set(workflowId, {
       workflowId,
@@ -169,9 +169,9 @@ describe('a rejection by a replica with stale caches', () => {
   });
 
   it('cancels a run that is recorded while its execution is being rejected', async () => {
-    const world = createWorld();
-    populate(world);
-    const replica = createReplica(world);
+    const world = createPlanTestWorld();
+    seedPlanAndExecution(world);
+    const replica = createInMemoryReplica(world);
     world.put({ ...world.plan(), status: { ...world.plan().status, phase: 'Invalid' } });
     replica.sync();
     const workflowId = replica.kind.workflowId(world.execution());
@@ -190,10 +190,10 @@ describe('canceling an execution that this installation did not start', () => {
   const cancel = { [ANNOTATIONS.cancel]: 'true' };
 
   it('ends it as abandoned, because the effects of the other controller are unknown [S5.14]', async () => {
-    const world = createWorld();
-    populate(world, { annotations: cancel });
+    const world = createPlanTestWorld();
+    seedPlanAndExecution(world, { annotations: cancel });
     world.put({ ...world.execution(), status: { phase: 'Running' } });
-    await createReplica(world).reconcile();
+    await createInMemoryReplica(world).reconcile();
     expect(world.execution().status).toMatchObject({
       phase: 'Failed',
       reason: 'AbandonedByPreviousController',
@@ -201,19 +201,19 @@ describe('canceling an execution that this installation did not start', () => {
   });
 
   it('ends it as a restored copy if it came from a backup', async () => {
-    const world = createWorld();
-    populate(world, { annotations: { ...cancel, [ANNOTATIONS.stamp]: 'another' } });
-    await createReplica(world).reconcile();
+    const world = createPlanTestWorld();
+    seedPlanAndExecution(world, { annotations: { ...cancel, [ANNOTATIONS.stamp]: 'another' } });
+    await createInMemoryReplica(world).reconcile();
     expect(world.execution().status).toMatchObject({ phase: 'Failed', reason: 'RestoredCopy' });
   });
 });
 
 describe('the end of a run, handled by a replica that has not seen the plan lock', () => {
   const started = async () => {
-    const world = createWorld();
-    populate(world);
-    const other = createReplica(world);
-    const starter = createReplica(world);
+    const world = createPlanTestWorld();
+    seedPlanAndExecution(world);
+    const other = createInMemoryReplica(world);
+    const starter = createInMemoryReplica(world);
     await starter.reconcile();
     // This replica's execution cache is current, but its plan cache is stale.
     other.deps.caches.executions.learn(world.execution());
@@ -284,7 +284,7 @@ describe('the end of a run, handled by a replica that has not seen the plan lock
 
   it('unlocks the plan before a deleted execution is released, even if the plan is not in the cache', async () => {
     const { world } = await started();
-    const blank = createReplica(world, {}, { empty: true });
+    const blank = createInMemoryReplica(world, {}, { empty: true });
     blank.deps.caches.executions.learn(world.execution());
     await blank.kind.beforeRelease(blank.cached(), 'lost');
     expect(world.plan().status).toMatchObject({ executionHistory: [{ phase: 'Cancelled' }] });
@@ -326,7 +326,7 @@ describe('the end of a run, handled by a replica that has not seen the plan lock
     const { world, run } = await started();
     world.remove('DRPlanExecution', 'e');
     world.runsById.set(run.workflowId, run);
-    const blank = createReplica(world, {}, { empty: true });
+    const blank = createInMemoryReplica(world, {}, { empty: true });
     blank.deps.caches.plans.learn(world.plan());
     await blank.reconcilePlan();
     expect(world.plan().status).toMatchObject({ executionHistory: [{ phase: 'Cancelled' }] });
@@ -335,10 +335,10 @@ describe('the end of a run, handled by a replica that has not seen the plan lock
 });
 
 describe('a start by one replica', () => {
-  const two = () => {
-    const world = createWorld();
-    populate(world);
-    const [starter, other] = [createReplica(world), createReplica(world)];
+  const twoReplicas = () => {
+    const world = createPlanTestWorld();
+    seedPlanAndExecution(world);
+    const [starter, other] = [createInMemoryReplica(world), createInMemoryReplica(world)];
     const workflowId = starter.kind.workflowId(world.execution());
     const change = (metadata: Partial<DRPlanExecution['metadata']>): void => {
       const execution = world.execution();
@@ -353,7 +353,7 @@ describe('a start by one replica', () => {
   };
 
   it('is awaited, then canceled, by a second replica that sees a cancellation between lock and start', async () => {
-    const { world, starter, other, cancel } = two();
+    const { world, starter, other, cancel } = twoReplicas();
     world.once('start', 'dr/', async () => {
       cancel();
       await other.reconcile();
@@ -368,7 +368,7 @@ describe('a start by one replica', () => {
   });
 
   it('is awaited, then canceled, by a second replica that sees a deletion between lock and start', async () => {
-    const { world, starter, other, change } = two();
+    const { world, starter, other, change } = twoReplicas();
     world.once('start', 'dr/', async () => {
       change({ deletionTimestamp: new Date().toISOString() });
       await other.reconcile();
@@ -380,13 +380,13 @@ describe('a start by one replica', () => {
   });
 
   it('cancels its run if the execution is gone, ended or terminating by the time the run is recorded', async () => {
-    const ends: [string, (setup: ReturnType<typeof two>) => void][] = [
+    const ends: [string, (setup: ReturnType<typeof twoReplicas>) => void][] = [
       ['gone', ({ world }) => world.remove('DRPlanExecution', 'e')],
       ['ended', ({ world }) => world.put({ ...world.execution(), status: { phase: 'Cancelled' } })],
       ['deleted', ({ change }) => change({ deletionTimestamp: new Date().toISOString() })],
     ];
     for (const [name, end] of ends) {
-      const setup = two();
+      const setup = twoReplicas();
       setup.world.once('start', 'dr/', () => end(setup));
       await setup.starter.reconcile();
       expect(setup.world.signals, name).toMatchObject([{ workflowId: setup.workflowId }]);
@@ -394,7 +394,7 @@ describe('a start by one replica', () => {
   });
 
   it('is skipped, and the plan unlocked, if a cancellation arrives while the plan is being locked', async () => {
-    const { world, starter, cancel } = two();
+    const { world, starter, cancel } = twoReplicas();
     world.once('patch', 'DRPlan ', () => {
       cancel();
       starter.sync();
@@ -408,7 +408,7 @@ describe('a start by one replica', () => {
   });
 
   it('is not reported as canceled before start if the run appears at the last moment', async () => {
-    const { world, starter, other, workflowId, cancel } = two();
+    const { world, starter, other, workflowId, cancel } = twoReplicas();
     let memo: RunMemo | undefined;
     starter.deps.runs.start = (request) => {
       ({ memo } = request);
@@ -440,14 +440,14 @@ describe('a start by one replica', () => {
 
 describe('a start by a replica that has not seen the latest DRWorkflow', () => {
   const setup = () => {
-    const world = createWorld();
-    populate(world);
-    return { world, replica: createReplica(world) };
+    const world = createPlanTestWorld();
+    seedPlanAndExecution(world);
+    return { world, replica: createInMemoryReplica(world) };
   };
 
   it('runs the version on the API server', async () => {
     const { world, replica } = setup();
-    world.put(workflow('http://127.0.0.1:1/corrected', 2));
+    world.put(buildTestWorkflow('http://127.0.0.1:1/corrected', 2));
     expect(await replica.reconcile()).toBe(0);
     await replica.reconcile();
     const { status } = world.execution();
@@ -474,16 +474,16 @@ describe('a start by a replica that has not seen the latest DRWorkflow', () => {
 
 describe('a plan whose lock holder was deleted', () => {
   const deleted = async () => {
-    const world = createWorld();
-    populate(world);
-    await createReplica(world, { clusterId: 'this' }).reconcile();
+    const world = createPlanTestWorld();
+    seedPlanAndExecution(world);
+    await createInMemoryReplica(world, { clusterId: 'this' }).reconcile();
     world.remove('DRPlanExecution', 'e');
     // The Temporal that is now connected has no such run.
     world.runsById.clear();
     return world;
   };
-  const sweep = async (world: World, temporal: { clusterId?: string; namespaceId?: string }) => {
-    const replica = createReplica(world, temporal, { empty: true });
+  const sweep = async (world: PlanTestWorld, temporal: { clusterId?: string; namespaceId?: string }) => {
+    const replica = createInMemoryReplica(world, temporal, { empty: true });
     replica.deps.caches.plans.learn(world.plan());
     await replica.reconcilePlan();
     return world.plan().status?.currentExecution;

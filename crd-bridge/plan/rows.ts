@@ -1,6 +1,6 @@
 /** The bridge's controllers for the DR plan kinds. */
 import { activityInfo } from '@temporalio/activity';
-import { cancelAsked } from '../../api/core/cancel.js';
+import { parseCancelAnnotation } from '../../api/core/cancel.js';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
 import type { DRPolicy } from '../../api/plan/schema/policy.js';
@@ -8,64 +8,64 @@ import type { DRPlan, DRWorkflow } from '../../api/plan/types.js';
 import type { Informer } from '../../kube/informer.js';
 import type { QueueRank } from '../core/queue.js';
 import { keyOf } from '../core/object-ref.js';
-import { wakeOn } from '../core/row.js';
-import type { KindReview, Row, Sweep, Wake } from '../core/row.js';
-import { runRow } from '../core/run-row.js';
+import { enqueueOn } from '../core/row.js';
+import type { KindReview, Controller, Sweep, WatchHandler } from '../core/row.js';
+import { createRunController } from '../core/run-row.js';
 import type { Services } from '../core/services.js';
-import { statusRow } from '../core/status-row.js';
+import { createStatusController } from '../core/status-row.js';
 import type { ActionRuns } from '../terraform/action-runs.js';
 import { createExecutionKind } from './kinds/dr-plan-execution.js';
 import { createPlanKind } from './kinds/dr-plan.js';
 import type { PlanKind } from './kinds/dr-plan.js';
 import { createWorkflowKind } from './kinds/dr-workflow.js';
-import { holds } from './lock/plan-state.js';
-import { countingWriter } from './metrics/counting-writer.js';
+import { isPlanLockHeldBy } from './lock/plan-state.js';
+import { withCompletionMetrics } from './metrics/counting-writer.js';
 import { createPlanMetrics } from './metrics/plan-metrics.js';
 import type { PlanMetrics } from './metrics/plan-metrics.js';
 import { createNestedPlans } from './nested/nested-plans.js';
-import { createNudge } from './nested/nudge.js';
+import { createParentRefreshHandler } from './nested/nudge.js';
 import { createRetentionSweep } from './retention/retention-sweep.js';
 import { createSnapshotSweep } from './retention/snapshot-sweep.js';
-import { createAuthority } from './review/authority.js';
-import { createRules } from './review/rules.js';
+import { createPlanAuthorizer } from './review/authority.js';
+import { createPlanAdmissionRules } from './review/rules.js';
 import { drSettings } from './settings.js';
-import { createStarts } from './start/starts.js';
+import { createExecutionStarts } from './start/starts.js';
 import { createSnapshotStore } from './start/snapshot-store.js';
-import { createBridgeVouching } from './start/vouching.js';
-import type { BridgeVouching } from './start/vouching.js';
+import { createCallerVerifier } from './start/vouching.js';
+import type { CallerVerifier } from './start/vouching.js';
 import { createFinalizerSweep } from './status/finalizer.js';
-import { createMirror } from './status/mirror.js';
-import { createMirrorRow } from './status/mirror-row.js';
-import { createPace } from './status/pace.js';
+import { createPlanMirror } from './status/mirror.js';
+import { createPlanMirrorHandler } from './status/mirror-row.js';
+import { createMirrorPace } from './status/pace.js';
 import { trimExecution } from './status/stub.js';
-import { unfinishedActivity } from './status/unfinished.js';
+import { createUnfinishedActivity } from './status/unfinished.js';
 import type { CachedExecution, DrDeps } from './types.js';
 
 /** At most ten finished executions are deleted per second. */
 const RETENTION_PACE_MS = 100;
 /** Number of sweeps for unused snapshots within one snapshot retention period. */
-const SNAPSHOT_LOOKS = 6;
+const SNAPSHOT_SWEEPS_PER_PERIOD = 6;
 /** At most twenty finalizers left behind by a crash or an earlier release are removed per second. */
 const FINALIZER_PACE_MS = 50;
 const FINALIZER_INTERVAL_MS = 30_000;
 /** Delay before reconciling a plan whose lock holder has finished. Most runs have released the lock by then. */
-const LOCK_LOOK_MS = 1000;
+const LOCK_CHECK_DELAY_MS = 1000;
 
 /**
  * Creates the controllers for workflows, plans, executions and policies.
  *
  * @param actionRuns creates TerraformRuns for Terraform actions
  */
-export function planRows(services: Services, actionRuns: ActionRuns): Row[] {
+export function createPlanControllers(services: Services, actionRuns: ActionRuns): Controller[] {
   const policies = services.cache<DRPolicy>({ apiVersion: API_VERSION, kind: 'DRPolicy' });
   const metrics = createPlanMetrics(services.metrics.registry);
-  const deps = dependencies(services, policies, metrics);
+  const deps = buildDependencies(services, policies, metrics);
   const { caches } = deps;
   metrics.watch(caches);
   const workflows = createWorkflowKind(deps);
   const plans = createPlanKind(deps, workflows);
-  const executions = createExecutionKind(deps, createStarts(deps));
-  const vouching = createBridgeVouching({
+  const executions = createExecutionKind(deps, createExecutionStarts(deps));
+  const verifier = createCallerVerifier({
     ...deps,
     caller: () => activityInfo().workflowExecution,
     show: (execution, { reason, message }) => executions.held(execution, reason, message),
@@ -73,43 +73,47 @@ export function planRows(services: Services, actionRuns: ActionRuns): Row[] {
   });
   // All kinds share one set of admission rules, created on first use.
   let rules: KindReview | undefined;
-  const review = (): KindReview => (rules ??= createRules(deps, { workflows, plans }));
+  const review = (): KindReview => (rules ??= createPlanAdmissionRules(deps, { workflows, plans }));
 
   return [
-    statusRow(services, {
+    createStatusController(services, {
       cache: caches.workflows,
       reconcile: async (workflow) => {
         await workflows.reconcile(workflow);
         return undefined;
       },
-      wakes: [wakeOn(caches.plans, (change) => workflows.planChanged(change).map(keyOf))],
+      watches: [enqueueOn(caches.plans, (change) => workflows.planChanged(change).map(keyOf))],
       review,
     }),
-    statusRow(services, {
+    createStatusController(services, {
       cache: caches.plans,
       reconcile: (plan) => plans.reconcile(plan),
-      gone: (plan) => {
+      onDeleted: (plan) => {
         plans.gone(plan);
       },
-      wakes: planWakes(deps, plans, policies),
+      watches: planWatchHandlers(deps, plans, policies),
       review,
     }),
-    runRow(services, {
+    createRunController(services, {
       cache: caches.executions,
       kind: executions,
-      mirror: createMirrorRow({ mirror: createMirror(deps), vouching }),
+      mirror: createPlanMirrorHandler({ mirror: createPlanMirror(deps), verifier }),
       quietMs: () => deps.pace().beginMs,
-      rank: rankOf,
-      wakes: [waitingForPlan(deps), nudging(deps)],
-      activities: activitiesOf(deps, vouching, actionRuns),
-      sweeps: sweepsOf(services, deps, metrics),
+      rank: queueRankOf,
+      watches: [enqueueOnPlanChange(deps), refreshParentOnChange(deps)],
+      activities: createActivities(deps, verifier, actionRuns),
+      sweeps: createSweeps(services, deps, metrics),
       review,
     }),
     { cache: policies, review },
   ];
 }
 
-function dependencies(services: Services, policies: Informer<DRPolicy>, planMetrics: PlanMetrics): DrDeps {
+function buildDependencies(
+  services: Services,
+  policies: Informer<DRPolicy>,
+  planMetrics: PlanMetrics,
+): DrDeps {
   const { kube, config, metrics, cache } = services;
   const caches: DrDeps['caches'] = {
     workflows: cache<DRWorkflow>({ apiVersion: API_VERSION, kind: 'DRWorkflow' }),
@@ -122,10 +126,10 @@ function dependencies(services: Services, policies: Informer<DRPolicy>, planMetr
   };
   return {
     ...services,
-    writer: countingWriter(services.writer, planMetrics),
+    writer: withCompletionMetrics(services.writer, planMetrics),
     caches,
     snapshots: createSnapshotStore(kube, metrics.onWrite),
-    pace: createPace(caches.executions, {
+    pace: createMirrorPace(caches.executions, {
       beginMs: config['mirror-begin'],
       stepsPerSecond: config['mirror-rate'],
     }),
@@ -135,31 +139,35 @@ function dependencies(services: Services, policies: Informer<DRPolicy>, planMetr
 }
 
 /** A plan depends on its workflows, its nested plans, the policies and its lock holder. */
-function planWakes({ caches }: DrDeps, plans: PlanKind, policies: Informer<DRPolicy>): Wake[] {
+function planWatchHandlers(
+  { caches }: DrDeps,
+  plans: PlanKind,
+  policies: Informer<DRPolicy>,
+): WatchHandler[] {
   return [
-    wakeOn(caches.workflows, (change) => {
+    enqueueOn(caches.workflows, (change) => {
       const { namespace = '', name, generation } = change.object.metadata;
       const isSame = change.kind === 'set' && change.previous?.metadata.generation === generation;
       return isSame ? [] : plans.workflowChanged({ namespace, name }).map(keyOf);
     }),
-    wakeOn(policies, () => plans.policyChanged().map(keyOf)),
-    wakeOn(caches.plans, (change) => plans.planChanged(change).map(keyOf)),
-    wakeOn(
+    enqueueOn(policies, () => plans.policyChanged().map(keyOf)),
+    enqueueOn(caches.plans, (change) => plans.planChanged(change).map(keyOf)),
+    enqueueOn(
       caches.executions,
       ({ kind, object }) => {
         if (kind === 'set' && !isTerminalExecution(object.status?.phase)) return [];
         const { name, uid = '', namespace } = object.metadata;
         const plan = caches.plans.get(namespace, object.spec?.planRef);
-        const isHeld = plan !== undefined && holds(plan.status?.currentExecution, { name, uid });
+        const isHeld = plan !== undefined && isPlanLockHeldBy(plan.status?.currentExecution, { name, uid });
         return isHeld ? [keyOf(plan)] : [];
       },
-      { afterMs: LOCK_LOOK_MS },
+      { afterMs: LOCK_CHECK_DELAY_MS },
     ),
   ];
 }
 
 /** When a plan changes, enqueues its executions that have not started yet. */
-function waitingForPlan({ caches }: DrDeps): Wake {
+function enqueueOnPlanChange({ caches }: DrDeps): WatchHandler {
   const waiting = new Map<string, Set<string>>();
   return {
     connect(queue) {
@@ -182,23 +190,23 @@ function waitingForPlan({ caches }: DrDeps): Wake {
 }
 
 /** When a nested execution changes, sends the refresh signal to its parent run. */
-function nudging(deps: DrDeps): Wake {
+function refreshParentOnChange(deps: DrDeps): WatchHandler {
   return {
     connect() {
-      deps.caches.executions.onChange(createNudge(deps));
+      deps.caches.executions.onChange(createParentRefreshHandler(deps));
     },
   };
 }
 
-function activitiesOf(deps: DrDeps, vouching: BridgeVouching, actionRuns: ActionRuns): object {
-  const authority = createAuthority(deps.kube, deps.settings.authorization);
+function createActivities(deps: DrDeps, verifier: CallerVerifier, actionRuns: ActionRuns): object {
+  const authority = createPlanAuthorizer(deps.kube, deps.settings.authorization);
   return {
-    ...unfinishedActivity({ runs: deps.runs, vouching }),
-    ...createNestedPlans({ ...deps, vouching, authority, actionRuns }),
+    ...createUnfinishedActivity({ runs: deps.runs, verifier }),
+    ...createNestedPlans({ ...deps, verifier, authority, actionRuns }),
   };
 }
 
-function sweepsOf({ config, gate }: Services, deps: DrDeps, metrics: PlanMetrics): Sweep[] {
+function createSweeps({ config, gate }: Services, deps: DrDeps, metrics: PlanMetrics): Sweep[] {
   const mayAct = (): boolean => gate.closed() === undefined;
   return [
     createRetentionSweep(deps, {
@@ -213,7 +221,7 @@ function sweepsOf({ config, gate }: Services, deps: DrDeps, metrics: PlanMetrics
     }),
     createSnapshotSweep(deps, {
       unusedMs: config['snapshot-unused'],
-      intervalMs: config['snapshot-unused'] / SNAPSHOT_LOOKS,
+      intervalMs: config['snapshot-unused'] / SNAPSHOT_SWEEPS_PER_PERIOD,
       paceMs: RETENTION_PACE_MS,
       mayAct,
     }),
@@ -225,8 +233,9 @@ function sweepsOf({ config, gate }: Services, deps: DrDeps, metrics: PlanMetrics
  * Canceled and deleted executions come first because a user is waiting for them to end, then running ones, then new
  * ones.
  */
-function rankOf({ metadata, status }: CachedExecution): QueueRank {
-  if (metadata.deletionTimestamp !== undefined || cancelAsked(metadata.annotations) !== undefined) return 0;
+function queueRankOf({ metadata, status }: CachedExecution): QueueRank {
+  if (metadata.deletionTimestamp !== undefined || parseCancelAnnotation(metadata.annotations) !== undefined)
+    return 0;
   const isNew = status?.temporal === undefined && metadata.annotations?.[ANNOTATIONS.nestedIn] === undefined;
   return isNew ? 2 : 1;
 }

@@ -32,7 +32,7 @@ export interface ExecutionStub {
   /** Whether a revert or a rollback has undone any of its changes. */
   isTouched?: true;
   /** If set, the reason why retention never deletes it. */
-  kept?: KeptFor;
+  kept?: RetentionReason;
 }
 
 /**
@@ -42,7 +42,7 @@ export interface ExecutionStub {
  * - `StopUnconfirmed`: its status lists workloads that may still be running
  * - `Foreign`: another controller finished it, so it is not Drover's record
  */
-export type KeptFor = 'Declared' | 'StopUnconfirmed' | 'Foreign';
+export type RetentionReason = 'Declared' | 'StopUnconfirmed' | 'Foreign';
 
 /** Settings of the DR plan controllers. */
 export interface DrSettings {

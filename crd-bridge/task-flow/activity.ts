@@ -4,36 +4,40 @@ import type { FlowObject } from '../../api/task-flow/kind.js';
 import { KubeError } from '../../kube/error.js';
 import type { BridgeRequest, FlowCall, FlowReply, FlowView } from '../../workflows/task-flow/contract.js';
 import { keyOf, refOf } from '../core/object-ref.js';
-import { troubleOf } from '../core/trouble.js';
-import type { FlowBridge, Served } from './parts.js';
-import { answerRescue, confirmRescue } from './rescue.js';
-import { statusDigest, withView } from './status.js';
-import { acquire } from './taking.js';
+import { describeReconcileError } from '../core/trouble.js';
+import type { FlowBridge, ServedKind } from './parts.js';
+import { writeRescueResult, confirmRescue } from './rescue.js';
+import { flowStatusDigest, applyFlowView } from './status.js';
+import { acquireRunLocks } from './taking.js';
 
 const DONE = { kind: 'done' } as const;
-const VOID = { kind: 'failed', reason: 'NoSuchRescue', message: 'no matching rescue is pending' } as const;
+const NO_SUCH_RESCUE = {
+  kind: 'failed',
+  reason: 'NoSuchRescue',
+  message: 'no matching rescue is pending',
+} as const;
 
 /** Creates the only activity of an operator's bridge. */
-export const createBridgeActivity =
+export const createFlowBridgeActivity =
   (bridge: FlowBridge) =>
   async (call: FlowCall<BridgeRequest>): Promise<FlowReply> => {
     const served = bridge.served.get(call.object.kind);
     if (served === undefined) return { kind: 'foreign' };
     try {
       const found = await bridge.guard.admit(served.definition.kind, call.object);
-      return found.kind === 'own' ? await serve(bridge, served, found.object, call) : found;
+      return found.kind === 'own' ? await handleRequest(bridge, served, found.object, call) : found;
     } catch (error) {
       bridge.log.warn(
         { kind: call.object.kind, object: keyOf({ metadata: call.object }), err: error },
         `${call.request.op} failed; retrying`,
       );
-      return { kind: 'transient', ...troubleOf(error) };
+      return { kind: 'transient', ...describeReconcileError(error) };
     }
   };
 
-async function serve(
+async function handleRequest(
   bridge: FlowBridge,
-  served: Served,
+  served: ServedKind,
   object: FlowObject,
   call: FlowCall<BridgeRequest>,
 ): Promise<FlowReply> {
@@ -47,7 +51,7 @@ async function serve(
       );
     case 'acquire': {
       await bridge.guard.fence();
-      const why = await acquire(bridge, served, { ...object, spec: call.spec ?? object.spec });
+      const why = await acquireRunLocks(bridge, served, { ...object, spec: call.spec ?? object.spec });
       if (why === undefined || definition.run === undefined) return DONE;
       // A run that may be halfway done must not fail just because it cannot get a lock.
       return call.takenUp === true || call.notes !== undefined
@@ -56,14 +60,14 @@ async function serve(
     }
     case 'confirm': {
       const rescue = await confirmRescue(bridge, served, object, request.hint);
-      return rescue === undefined ? VOID : { kind: 'confirmed', rescue };
+      return rescue === undefined ? NO_SUCH_RESCUE : { kind: 'confirmed', rescue };
     }
     case 'answer': {
       const { name, uid } = request.hint;
       return name === undefined ||
-        (await answerRescue(bridge, { namespace: call.object.namespace, name, uid }, request))
+        (await writeRescueResult(bridge, { namespace: call.object.namespace, name, uid }, request))
         ? DONE
-        : VOID;
+        : NO_SUCH_RESCUE;
     }
     case 'release':
       await bridge.writer.metadata(
@@ -78,7 +82,7 @@ async function serve(
 
 async function mirror(
   { events, guard, kube, writer }: FlowBridge,
-  { cache, definition, known }: Served,
+  { cache, definition, statusDigests }: ServedKind,
   object: FlowObject,
   request: Extract<BridgeRequest, { op: 'mirror' }>,
 ): Promise<FlowReply> {
@@ -87,9 +91,9 @@ async function mirror(
     writer.status(cache, refOf(object), (current) => {
       // The workflow sends one view at a time. If the status has changed since before the fence, it may come from a
       // later view.
-      if (statusDigest(current) !== statusDigest(object))
+      if (flowStatusDigest(current) !== flowStatusDigest(object))
         throw new Error('the status was changed concurrently');
-      return withView(definition.kind, current, view, new Date(kube.now()));
+      return applyFlowView(definition.kind, current, view, new Date(kube.now()));
     });
   const result = await write(request.view).catch((error: unknown) => {
     if (!(error instanceof KubeError) || ![400, 403, 422].includes(error.code)) throw error;
@@ -103,9 +107,9 @@ async function mirror(
     return write({ ...request.view, shown: undefined });
   });
   if (result.kind === 'gone') return result;
-  known.set(object.metadata.uid ?? '', statusDigest(result.object));
+  statusDigests.set(object.metadata.uid ?? '', flowStatusDigest(result.object));
   for (const event of request.events) events.record(object, { ...event, action: 'Flow' });
-  if (request.isRepair && statusDigest(result.object) !== statusDigest(object)) {
+  if (request.isRepair && flowStatusDigest(result.object) !== flowStatusDigest(object)) {
     const message =
       'the status was edited and has been restored; control the flow with a rescue: retry, skip, reset, cancel or delete';
     events.record(object, {

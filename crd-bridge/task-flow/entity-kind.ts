@@ -1,24 +1,24 @@
 /** Adapts a definition to the entity controller. */
-import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
+import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
 import { isGoing } from '../../api/task-flow/context.js';
-import { finalizerOf, isEnd } from '../../api/task-flow/definition.js';
+import { finalizerOf, isFinalRunStatus } from '../../api/task-flow/definition.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
-import { isAbandoned, markKey, markOf } from '../../api/task-flow/marks.js';
+import { isAbandoned, flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/marks.js';
 import { FLOW_WORKFLOW, flowIdPrefix, operatorQueue } from '../../workflows/task-flow/contract.js';
 import type { FlowCondition } from '../../workflows/task-flow/contract.js';
 import { setCondition } from '../core/conditions.js';
 import type { EntityKind, EpochDecision } from '../core/entity.js';
 import { refOf } from '../core/object-ref.js';
-import { checkFreshness, isCopy } from './freshness.js';
-import type { FlowBridge, Served } from './parts.js';
-import { blankStatus, withView } from './status.js';
+import { checkRequestFreshness, isCopiedObject } from './freshness.js';
+import type { FlowBridge, ServedKind } from './parts.js';
+import { blankFlowStatus, applyFlowView } from './status.js';
 
 /** Whether an object no longer needs a workflow. */
-export const isOver = ({ definition }: Served, object: FlowObject): boolean =>
-  isEnd(definition, object.status?.status) || isAbandoned(definition.kind, object);
+export const isFinishedOrAbandoned = ({ definition }: ServedKind, object: FlowObject): boolean =>
+  isFinalRunStatus(definition, object.status?.status) || isAbandoned(definition.kind, object);
 
 /** Describes a definition to the controller that starts, tracks and replaces its workflows. */
-export function flowEntityKind(bridge: FlowBridge, served: Served): EntityKind<FlowObject> {
+export function flowEntityKind(bridge: FlowBridge, served: ServedKind): EntityKind<FlowObject> {
   const { cache, definition } = served;
   const { kind } = definition;
   const finalizer = finalizerOf(definition);
@@ -30,8 +30,8 @@ export function flowEntityKind(bridge: FlowBridge, served: Served): EntityKind<F
     finalizer,
     retiresUnstarted: true,
     view: (object) => ({
-      recorded: annotatedEpoch(object.metadata),
-      over: isOver(served, object),
+      recorded: parseEpochAnnotation(object.metadata),
+      over: isFinishedOrAbandoned(served, object),
       deleting: isGoing(object),
       held: finalizer !== undefined && object.metadata.finalizers?.includes(finalizer) === true,
       // The flow controller signals changes itself, including changes to annotations.
@@ -45,9 +45,9 @@ export function flowEntityKind(bridge: FlowBridge, served: Served): EntityKind<F
     async held(object, reason, message) {
       bridge.events.record(object, { type: 'Warning', action: 'Reconcile', reason, message });
       // Clearing the digest makes the bridge ask the workflow to rewrite the status once it is reachable.
-      served.known.set(object.metadata.uid ?? '', '');
+      served.statusDigests.set(object.metadata.uid ?? '', '');
       await bridge.writer.status(cache, refOf(object), ({ status }) => ({
-        ...blankStatus(kind),
+        ...blankFlowStatus(kind),
         ...status,
         conditions: setCondition(
           status?.conditions,
@@ -61,32 +61,34 @@ export function flowEntityKind(bridge: FlowBridge, served: Served): EntityKind<F
 
 async function prepareStart(
   { events, kube, writer }: FlowBridge,
-  { cache, definition: { kind, run } }: Served,
+  { cache, definition: { kind, run } }: ServedKind,
   object: FlowObject,
 ): Promise<EpochDecision> {
-  const hasBegun = (one: FlowObject): boolean =>
-    !isCopy(one) && (annotatedEpoch(one.metadata) !== undefined || (one.status?.status ?? '') !== '');
-  if (hasBegun(object) || markOf(kind, object, 'begun') === object.metadata.uid) return { kind: 'start' };
+  const hasStarted = (one: FlowObject): boolean =>
+    !isCopiedObject(one) &&
+    (parseEpochAnnotation(one.metadata) !== undefined || (one.status?.status ?? '') !== '');
+  if (hasStarted(object) || getFlowAnnotation(kind, object, 'begun') === object.metadata.uid)
+    return { kind: 'start' };
   const write = (status: object): Promise<unknown> =>
-    writer.status(cache, refOf(object), (current) => (hasBegun(current) ? undefined : status));
+    writer.status(cache, refOf(object), (current) => (hasStarted(current) ? undefined : status));
   if (run === undefined) {
-    if (isCopy(object)) {
+    if (isCopiedObject(object)) {
       events.record(object, {
         type: 'Warning',
         action: 'Start',
         reason: 'RestoredCopy',
         message: 'this object is a copy of another object, so it starts as new',
       });
-      await write(blankStatus(kind));
+      await write(blankFlowStatus(kind));
       // The restore label stays forever, and the workflow annotation may be removed, so record that the copy has
       // started.
       await writer.metadata(cache, refOf(object), ({ metadata }) => ({
-        annotations: { ...metadata.annotations, [markKey(kind, 'begun')]: metadata.uid ?? '' },
+        annotations: { ...metadata.annotations, [flowAnnotationKey(kind, 'begun')]: metadata.uid ?? '' },
       }));
     }
     return { kind: 'start' };
   }
-  const refusal = checkFreshness(kind, object, kube.now());
+  const refusal = checkRequestFreshness(kind, object, kube.now());
   if (refusal === undefined) return { kind: 'start' };
   const conditions: FlowCondition[] = [
     { type: 'Ready', status: 'False', ...refusal },
@@ -94,6 +96,6 @@ async function prepareStart(
     { type: 'Finished', status: 'True', ...refusal },
   ];
   events.record(object, { type: 'Warning', action: 'Start', ...refusal });
-  await write(withView(kind, object, { status: run.failed, conditions }, new Date()));
+  await write(applyFlowView(kind, object, { status: run.failed, conditions }, new Date()));
   return { kind: 'refused' };
 }

@@ -1,38 +1,47 @@
 /** Checks that a run or rescue was requested recently and was not re-created by GitOps or a restore (F1.4). */
-import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
+import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { isObject, parseJson } from '../../api/core/json.js';
 import type { Refusal } from '../../api/core/refusal.js';
 import type { Resource } from '../../api/task-flow/kind.js';
-import { markKey, markOf, MAX_REQUEST_AGE_MS, requestedAt } from '../../api/task-flow/marks.js';
-import { isGitOps, restoreKey } from '../core/foreign-marks.js';
+import {
+  flowAnnotationKey,
+  getFlowAnnotation,
+  MAX_REQUEST_AGE_MS,
+  requestedAt,
+} from '../../api/task-flow/marks.js';
+import { isGitOps, findRestoreKey } from '../core/foreign-marks.js';
 
 const MAX_AHEAD_MS = 300_000;
 
 /** Whether an object that has no workflow yet is a copy of another object. */
-export function isCopy({ metadata }: Resource): boolean {
-  if (annotatedEpoch(metadata) !== undefined) return false;
+export function isCopiedObject({ metadata }: Resource): boolean {
+  if (parseEpochAnnotation(metadata) !== undefined) return false;
   const recorded = parseJson(metadata.annotations?.[ANNOTATIONS.workflow] ?? '');
   const isOfAnother =
     isObject(recorded) &&
     typeof recorded.workflowId === 'string' &&
     !recorded.workflowId.includes(`/${metadata.uid?.slice(0, 8) ?? ''}/`);
-  return isOfAnother || restoreKey(metadata) !== undefined;
+  return isOfAnother || findRestoreKey(metadata) !== undefined;
 }
 
 /** Returns the reason why a request may not start, or undefined if it may. */
-export function checkFreshness(kind: { group: string }, object: Resource, now: number): Refusal | undefined {
-  if (isCopy(object))
+export function checkRequestFreshness(
+  kind: { group: string },
+  object: Resource,
+  now: number,
+): Refusal | undefined {
+  if (isCopiedObject(object))
     return {
       reason: 'RestoredCopy',
       message: 'this object is a copy of an earlier request; create a new one if it is still needed',
     };
-  const key = markKey(kind, 'requested-at');
+  const key = flowAnnotationKey(kind, 'requested-at');
   const tooOld = (why: string): Refusal => ({
     reason: 'RequestTooOld',
     message: `${why}; create a new one with the current time (RFC 3339) in the annotation ${key}`,
   });
-  const stated = markOf(kind, object, 'requested-at');
+  const stated = getFlowAnnotation(kind, object, 'requested-at');
   if (stated === undefined && isGitOps(object.metadata))
     return tooOld('the object is managed by a GitOps tool and has no request time');
   const at = requestedAt(kind, object);

@@ -1,5 +1,5 @@
 import type { Definition } from '../../api/task-flow/definition.js';
-import type { Guard } from '../../api/task-flow/guard.js';
+import type { ActivityGuard } from '../../api/task-flow/guard.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
 import type { Operator } from '../../api/task-flow/operator.js';
 import type { RescueObject } from '../../api/task-flow/rescue.js';
@@ -7,11 +7,11 @@ import type { Cacheable, Informer } from '../../kube/informer.js';
 import type { Services } from '../core/services.js';
 
 /** A kind that an operator's bridge manages. */
-export interface Served {
+export interface ServedKind {
   definition: Definition;
   cache: Informer<FlowObject>;
   /** The digest of each object's status as this process last wrote or observed it, by uid. */
-  known: Map<string, string>;
+  statusDigests: Map<string, string>;
 }
 
 /** Dependencies shared by the parts of an operator's bridge. */
@@ -20,20 +20,20 @@ export interface FlowBridge extends Pick<
   'cache' | 'cluster' | 'events' | 'gate' | 'kube' | 'log' | 'mutex' | 'temporal' | 'workflows' | 'writer'
 > {
   operator: Operator;
-  guard: Guard;
+  guard: ActivityGuard;
   /** By kind. */
-  served: ReadonlyMap<string, Served>;
+  served: ReadonlyMap<string, ServedKind>;
   rescues: Informer<RescueObject>;
-  where: Services['runs']['where'];
+  readIdentity: Services['runs']['readIdentity'];
   /** Interval between checks that a workflow with no activity is still running, in milliseconds. */
   silenceMs: number;
   hasAdmission: boolean;
   /** Whether a signal may request an action without a rescue object. */
-  takesSignals: boolean;
+  acceptsSignalVerbs: boolean;
 }
 
 /** Reads an object from the API server and updates the cache. */
-export async function readLive<T extends Cacheable>(
+export async function readAndCache<T extends Cacheable>(
   { kube }: Pick<FlowBridge, 'kube'>,
   cache: Informer<T>,
   { namespace, name }: { namespace?: string; name: string },

@@ -8,47 +8,51 @@
  * | the workflow has confirmed the rescue | a stopped flow | the workflow, which has the result written and acts only if it is `Successful` |
  * | delete: the finalizers are removed | an abandoned object | the next reconcile, which deletes it by uid |
  */
-import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
+import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
 import { finalizerOf } from '../../api/task-flow/definition.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
-import { markKey, markOf } from '../../api/task-flow/marks.js';
+import { flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/marks.js';
 import { protectionFinalizerOf } from '../../api/task-flow/operator.js';
 import { RESCUE_TYPES } from '../../api/task-flow/rescue.js';
 import type { RescueObject } from '../../api/task-flow/rescue.js';
 import { FLOW_SIGNALS } from '../../workflows/task-flow/contract.js';
-import type { Notice, Rescue, RescueHint } from '../../workflows/task-flow/contract.js';
+import type { FlowNotice, Rescue, RescueHint } from '../../workflows/task-flow/contract.js';
 import { keyOf, refOf } from '../core/object-ref.js';
-import { objectOf, wakeOn } from '../core/row.js';
-import type { Work } from '../core/row.js';
-import { isOver } from './entity-kind.js';
-import { checkFreshness } from './freshness.js';
-import { annotationsWithout, readLive } from './parts.js';
-import type { FlowBridge, Served } from './parts.js';
+import { getCachedObject, enqueueOn } from '../core/row.js';
+import type { Reconciler } from '../core/row.js';
+import { isFinishedOrAbandoned } from './entity-kind.js';
+import { checkRequestFreshness } from './freshness.js';
+import { annotationsWithout, readAndCache } from './parts.js';
+import type { FlowBridge, ServedKind } from './parts.js';
 
-const REPEAT_MS = 5000;
+const RESEND_MS = 5000;
 
-const isAnswered = ({ status }: RescueObject): boolean => (status?.status ?? '') !== '';
+const hasResult = ({ status }: RescueObject): boolean => (status?.status ?? '') !== '';
 
 const requesterOf = ({ hasAdmission, operator }: FlowBridge, rescue: RescueObject): string =>
-  `${(hasAdmission ? markOf(operator.rescue, rescue, 'requested-by') : undefined) ?? 'an unverified user'} (${rescue.metadata.name})`;
+  `${(hasAdmission ? getFlowAnnotation(operator.rescue, rescue, 'requested-by') : undefined) ?? 'an unverified user'} (${rescue.metadata.name})`;
 
 /** Validates a rescue, regardless of the state of its target. */
 function checkRescue(
   { hasAdmission, kube, operator, served }: FlowBridge,
   rescue: RescueObject,
-): Notice | undefined {
+): FlowNotice | undefined {
   const { spec, metadata } = rescue;
-  const oneOf = (reason: string, field: keyof typeof spec, allowed: readonly string[]): Notice | undefined =>
+  const oneOf = (
+    reason: string,
+    field: keyof typeof spec,
+    allowed: readonly string[],
+  ): FlowNotice | undefined =>
     allowed.includes(spec[field] ?? '')
       ? undefined
       : { reason, message: `spec.${field} is "${spec[field] ?? ''}"; allowed: ${allowed.join(', ')}` };
-  if (hasAdmission && markOf(operator.rescue, rescue, 'requested-by') === undefined)
+  if (hasAdmission && getFlowAnnotation(operator.rescue, rescue, 'requested-by') === undefined)
     return {
       reason: 'NotAdmitted',
       message: 'the rescue bypassed the admission webhook, so the requester is unknown; create it again',
     };
   return (
-    checkFreshness(operator.rescue, rescue, kube.now()) ??
+    checkRequestFreshness(operator.rescue, rescue, kube.now()) ??
     oneOf('UnknownType', 'type', RESCUE_TYPES) ??
     oneOf('UnknownKind', 'targetKind', [...served.keys()]) ??
     (spec.namespace ? oneOf('OtherNamespace', 'namespace', [metadata.namespace ?? '']) : undefined) ??
@@ -60,24 +64,24 @@ function checkRescue(
 }
 
 /** Excludes the deletion status, whose flow is only for objects that are being deleted. */
-const resetTargets = (served: Served | undefined): string[] =>
+const resetTargets = (served: ServedKind | undefined): string[] =>
   served?.definition.kind.statuses.filter((status) => status !== served.definition.deletion?.status) ?? [];
 
 /**
  * Writes the result of a rescue unless it already has one.
  * @returns whether the rescue is `Successful`
  */
-export async function answerRescue(
+export async function writeRescueResult(
   bridge: FlowBridge,
   ref: { namespace: string | undefined; name: string; uid: string | undefined },
-  { refusal, note }: { refusal?: Notice; note?: string },
+  { refusal, note }: { refusal?: FlowNotice; note?: string },
 ): Promise<boolean> {
   const status =
     refusal === undefined
       ? { status: 'Successful', ...(note !== undefined && { message: note }) }
       : { status: 'Failed', message: `${refusal.reason}: ${refusal.message}` };
   const result = await bridge.writer.status(bridge.rescues, ref, (current) =>
-    isAnswered(current) ? undefined : status,
+    hasResult(current) ? undefined : status,
   );
   if (result.kind === 'written' && refusal !== undefined)
     bridge.events.record(result.object, {
@@ -94,7 +98,7 @@ export async function answerRescue(
  */
 export async function confirmRescue(
   bridge: FlowBridge,
-  served: Served,
+  served: ServedKind,
   target: FlowObject,
   hint: RescueHint,
 ): Promise<Rescue | undefined> {
@@ -104,50 +108,55 @@ export async function confirmRescue(
     return verb === 'retry' || verb === 'skip' || verb === 'cancel' ? { by, verb } : undefined;
   };
   if (hint.name === undefined)
-    return bridge.takesSignals ? rescueOf('a client of Temporal', hint.verb, hint.targetStatus) : undefined;
-  const rescue = await readLive(bridge, bridge.rescues, {
+    return bridge.acceptsSignalVerbs
+      ? rescueOf('a client of Temporal', hint.verb, hint.targetStatus)
+      : undefined;
+  const rescue = await readAndCache(bridge, bridge.rescues, {
     namespace: target.metadata.namespace,
     name: hint.name,
   });
   if (
     rescue === undefined ||
     rescue.metadata.uid !== hint.uid ||
-    isAnswered(rescue) ||
+    hasResult(rescue) ||
     checkRescue(bridge, rescue) !== undefined
   )
     return undefined;
-  if (markOf(bridge.operator.rescue, rescue, 'target-uid') !== target.metadata.uid) return undefined;
+  if (getFlowAnnotation(bridge.operator.rescue, rescue, 'target-uid') !== target.metadata.uid)
+    return undefined;
   return rescueOf(requesterOf(bridge, rescue), rescue.spec.type, rescue.spec.targetStatus);
 }
 
 /** The controller for rescue objects. */
-export const rescueWork = (bridge: FlowBridge): Work => ({
-  wakes: [wakeOn(bridge.rescues, ({ object }) => [keyOf(object)])],
-  due: () => bridge.rescues.list().map(keyOf),
+export const createRescueController = (bridge: FlowBridge): Reconciler => ({
+  watches: [enqueueOn(bridge.rescues, ({ object }) => [keyOf(object)])],
+  resyncKeys: () => bridge.rescues.list().map(keyOf),
   async reconcile(key) {
-    const rescue = objectOf(bridge.rescues, key);
-    if (rescue === undefined || isAnswered(rescue) || bridge.gate.closed() !== undefined) return undefined;
+    const rescue = getCachedObject(bridge.rescues, key);
+    if (rescue === undefined || hasResult(rescue) || bridge.gate.closed() !== undefined) return undefined;
     const refusal = checkRescue(bridge, rescue);
     const served = bridge.served.get(rescue.spec.targetKind);
-    const answer =
-      refusal !== undefined || served === undefined ? { refusal } : await carry(bridge, served, rescue);
-    if (answer === undefined) return REPEAT_MS;
-    await answerRescue(bridge, refOf(rescue), answer);
+    const outcome =
+      refusal !== undefined || served === undefined
+        ? { refusal }
+        : await processRescue(bridge, served, rescue);
+    if (outcome === undefined) return RESEND_MS;
+    await writeRescueResult(bridge, refOf(rescue), outcome);
     return undefined;
   },
 });
 
 /** @returns the result, or undefined while it is pending */
-async function carry(
+async function processRescue(
   bridge: FlowBridge,
-  served: Served,
+  served: ServedKind,
   rescue: RescueObject,
-): Promise<{ refusal?: Notice; note?: string } | undefined> {
+): Promise<{ refusal?: FlowNotice; note?: string } | undefined> {
   const { kind } = served.definition;
   const { type, targetResName } = rescue.spec;
   const { namespace, name, uid } = rescue.metadata;
-  const pinned = markOf(kind, rescue, 'target-uid');
-  const target = await readLive(bridge, served.cache, { namespace, name: targetResName });
+  const pinned = getFlowAnnotation(kind, rescue, 'target-uid');
+  const target = await readAndCache(bridge, served.cache, { namespace, name: targetResName });
   if (target === undefined || (pinned !== undefined && pinned !== target.metadata.uid)) {
     if (pinned !== undefined && type === 'delete') return {};
     return {
@@ -159,7 +168,10 @@ async function carry(
   }
   if (pinned === undefined) {
     await bridge.writer.metadata(bridge.rescues, refOf(rescue), ({ metadata }) => ({
-      annotations: { [markKey(kind, 'target-uid')]: target.metadata.uid ?? '', ...metadata.annotations },
+      annotations: {
+        [flowAnnotationKey(kind, 'target-uid')]: target.metadata.uid ?? '',
+        ...metadata.annotations,
+      },
     }));
     return undefined;
   }
@@ -173,18 +185,18 @@ async function carry(
     });
     if (type === 'delete') return { note: await abandon(bridge, served, target) };
     await bridge.writer.metadata(served.cache, refOf(target), ({ metadata }) => ({
-      annotations: { ...metadata.annotations, [markKey(kind, 'ignore-deletion')]: 'true' },
+      annotations: { ...metadata.annotations, [flowAnnotationKey(kind, 'ignore-deletion')]: 'true' },
     }));
     return {};
   }
-  if (isOver(served, target))
+  if (isFinishedOrAbandoned(served, target))
     return {
       refusal: {
         reason: 'Ended',
         message: `the object has already finished as "${target.status?.status ?? ''}"; create a new object`,
       },
     };
-  const recorded = annotatedEpoch(target.metadata);
+  const recorded = parseEpochAnnotation(target.metadata);
   if (recorded !== undefined)
     await bridge.workflows.signal(recorded.workflowId, FLOW_SIGNALS.rescue, { name, uid });
   return undefined;
@@ -196,7 +208,7 @@ async function carry(
  */
 async function abandon(
   { kube, operator, writer }: FlowBridge,
-  { cache, definition }: Served,
+  { cache, definition }: ServedKind,
   target: FlowObject,
 ): Promise<string | undefined> {
   const { kind } = definition;
@@ -206,8 +218,8 @@ async function abandon(
     metadata.finalizers?.filter((one) => !ours.includes(one)) ?? [];
   await writer.metadata(cache, refOf(target), (current) => ({
     annotations: {
-      ...annotationsWithout(current, markKey(kind, 'ignore-deletion')),
-      [markKey(kind, 'abandoned')]: uid,
+      ...annotationsWithout(current, flowAnnotationKey(kind, 'ignore-deletion')),
+      [flowAnnotationKey(kind, 'abandoned')]: uid,
     },
     finalizers: foreign(current),
   }));

@@ -5,16 +5,16 @@ import type { FlowView } from '../../workflows/task-flow/contract.js';
 import { setCondition } from '../core/conditions.js';
 
 /** A digest of the status fields that a user might edit in an attempt to control a flow. */
-export function statusDigest({ status }: FlowObject): string {
+export function flowStatusDigest({ status }: FlowObject): string {
   const { name, idx, task, taskStatus, targetStatus } = status?.operationContext ?? {};
   return canonicalJson([status?.status, name, idx, task, taskStatus, targetStatus]);
 }
 
 /** A status with only the fields that the kind's schema requires. */
-export const blankStatus = (kind: Kind): object => ({ ...kind.status?.parse({}), status: '' });
+export const blankFlowStatus = (kind: Kind): object => ({ ...kind.status?.parse({}), status: '' });
 
 /** Returns the status with a view applied. The author's fields that the view omits are kept. */
-export function withView(kind: Kind, object: FlowObject, view: FlowView, now: Date): object {
+export function applyFlowView(kind: Kind, object: FlowObject, view: FlowView, now: Date): object {
   const present = object.status;
   const conditions = view.conditions.flatMap((condition) =>
     setCondition(
@@ -24,7 +24,7 @@ export function withView(kind: Kind, object: FlowObject, view: FlowView, now: Da
     ),
   );
   const status = {
-    ...blankStatus(kind),
+    ...blankFlowStatus(kind),
     ...present,
     ...view.shown,
     status: view.status,

@@ -5,42 +5,42 @@
  */
 import { isGoing } from '../../api/task-flow/context.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
-import { holderOf, markKey } from '../../api/task-flow/marks.js';
+import { getLockHolder, flowAnnotationKey } from '../../api/task-flow/marks.js';
 import { ARCHIVED } from '../../workflows/task-flow/contract.js';
-import type { Notice } from '../../workflows/task-flow/contract.js';
+import type { FlowNotice } from '../../workflows/task-flow/contract.js';
 import { keyOf, refOf } from '../core/object-ref.js';
-import { wakeOn } from '../core/row.js';
-import type { Wake } from '../core/row.js';
-import { isOver } from './entity-kind.js';
-import { annotationsWithout, readLive } from './parts.js';
-import type { FlowBridge, Served } from './parts.js';
+import { enqueueOn } from '../core/row.js';
+import type { WatchHandler } from '../core/row.js';
+import { isFinishedOrAbandoned } from './entity-kind.js';
+import { annotationsWithout, readAndCache } from './parts.js';
+import type { FlowBridge, ServedKind } from './parts.js';
 
 /**
  * Locks all objects that a run needs, in the same order for all runs.
  * @returns the reason if an object cannot be locked
  */
-export async function acquire(
+export async function acquireRunLocks(
   bridge: FlowBridge,
-  { definition }: Served,
+  { definition }: ServedKind,
   run: FlowObject,
-): Promise<Notice | undefined> {
+): Promise<FlowNotice | undefined> {
   const { namespace, uid = '' } = run.metadata;
   const wanted = (definition.run?.takes?.(run.spec) ?? []).toSorted((a, b) =>
     `${a.type.kind}/${a.name}`.localeCompare(`${b.type.kind}/${b.name}`, 'en'),
   );
   for (const { type, name, force = false } of wanted) {
     const served = bridge.served.get(type.kind);
-    const object = served && (await readLive(bridge, served.cache, { namespace, name }));
-    const busy = (why: string): Notice => ({
+    const object = served && (await readAndCache(bridge, served.cache, { namespace, name }));
+    const busy = (why: string): FlowNotice => ({
       reason: `${type.kind}Busy`,
       message: `${type.kind} "${name}" ${why}`,
     });
     if (served === undefined || object === undefined) return busy('does not exist');
-    await freeIfDone(bridge, served, object);
+    await releaseStaleLock(bridge, served, object);
     const { kind, idle } = served.definition;
     let obstacle: string | undefined;
     const result = await bridge.writer.metadata(served.cache, refOf(object), (current) => {
-      const holder = holderOf(kind, current);
+      const holder = getLockHolder(kind, current);
       const status = current.status?.status ?? '';
       if (holder?.uid === uid) return undefined;
       if (holder !== undefined)
@@ -52,7 +52,7 @@ export async function acquire(
       return {
         annotations: {
           ...current.metadata.annotations,
-          [markKey(kind, 'taken-by')]: `${definition.kind.kind}/${run.metadata.name}/${uid}`,
+          [flowAnnotationKey(kind, 'taken-by')]: `${definition.kind.kind}/${run.metadata.name}/${uid}`,
         },
       };
     });
@@ -62,37 +62,45 @@ export async function acquire(
 }
 
 /** Unlocks an object whose lock holder has finished, was archived or no longer exists. */
-export async function freeIfDone(
+export async function releaseStaleLock(
   bridge: FlowBridge,
-  { cache, definition: { kind } }: Served,
+  { cache, definition: { kind } }: ServedKind,
   object: FlowObject,
 ): Promise<void> {
-  const holder = holderOf(kind, object);
+  const holder = getLockHolder(kind, object);
   if (holder === undefined) return;
   const served = bridge.served.get(holder.kind);
   if (served !== undefined) {
-    const run = await readLive(bridge, served.cache, {
+    const run = await readAndCache(bridge, served.cache, {
       namespace: object.metadata.namespace,
       name: holder.name,
     });
-    if (run?.metadata.uid === holder.uid && !isOver(served, run) && run.status?.status !== ARCHIVED) return;
+    if (
+      run?.metadata.uid === holder.uid &&
+      !isFinishedOrAbandoned(served, run) &&
+      run.status?.status !== ARCHIVED
+    )
+      return;
   }
   await bridge.writer.metadata(cache, refOf(object), (current) =>
-    holderOf(kind, current)?.uid === holder.uid
-      ? { annotations: annotationsWithout(current, markKey(kind, 'taken-by')) }
+    getLockHolder(kind, current)?.uid === holder.uid
+      ? { annotations: annotationsWithout(current, flowAnnotationKey(kind, 'taken-by')) }
       : undefined,
   );
 }
 
 /** Enqueues the objects that a run has locked whenever that run changes. */
-export const takenWakes = (bridge: FlowBridge, { cache, definition: { kind } }: Served): Wake[] =>
+export const lockHolderHandlers = (
+  bridge: FlowBridge,
+  { cache, definition: { kind } }: ServedKind,
+): WatchHandler[] =>
   [...bridge.served.values()]
     .filter(({ definition }) => definition.run?.takes !== undefined)
     .map((runs) =>
-      wakeOn(runs.cache, ({ object: run }) =>
+      enqueueOn(runs.cache, ({ object: run }) =>
         cache
           .list()
-          .filter((object) => holderOf(kind, object)?.uid === run.metadata.uid)
+          .filter((object) => getLockHolder(kind, object)?.uid === run.metadata.uid)
           .map(keyOf),
       ),
     );

@@ -4,11 +4,11 @@ import type { FlowObject, Resource, ResourceType } from '../../api/task-flow/kin
 import { ownerLabelOf } from '../../api/task-flow/operator.js';
 import type { Informer } from '../../kube/informer.js';
 import { keyOf } from '../core/object-ref.js';
-import type { Wake } from '../core/row.js';
-import type { FlowBridge, Served } from './parts.js';
+import type { WatchHandler } from '../core/row.js';
+import type { FlowBridge, ServedKind } from './parts.js';
 
 /** The parts of an operator's object that matter to other objects. Excludes task progress and conditions. */
-function essenceOf({ metadata, status }: Resource & Pick<FlowObject, 'status'>): string {
+function relevantStateDigest({ metadata, status }: Resource & Pick<FlowObject, 'status'>): string {
   return canonicalJson([
     metadata.uid,
     metadata.generation,
@@ -21,16 +21,16 @@ function essenceOf({ metadata, status }: Resource & Pick<FlowObject, 'status'>):
  * Creates the watch handlers for `owns` and `watch`.
  * @param onChange called for each object that needs a refresh
  */
-export function watchesOf(
+export function createFlowWatchHandlers(
   bridge: FlowBridge,
-  { cache, definition }: Served,
-  onWake: (object: FlowObject) => void,
-): Wake[] {
+  { cache, definition }: ServedKind,
+  onChange: (object: FlowObject) => void,
+): WatchHandler[] {
   function watch(
     { apiVersion, kind }: ResourceType,
     labelSelector: string | undefined,
-    concerned: (changed: Resource) => FlowObject[],
-  ): Wake {
+    findAffected: (changed: Resource) => FlowObject[],
+  ): WatchHandler {
     const own = apiVersion === cache.apiVersion ? bridge.served.get(kind)?.cache : undefined;
     const watched: Informer<Resource> = own ?? bridge.cache<Resource>({ apiVersion, kind, labelSelector });
     return {
@@ -43,11 +43,11 @@ export function watchesOf(
             own !== undefined &&
             change.kind === 'set' &&
             change.previous !== undefined &&
-            essenceOf(change.previous) === essenceOf(change.object)
+            relevantStateDigest(change.previous) === relevantStateDigest(change.object)
           )
             return;
-          for (const object of concerned(change.object)) {
-            onWake(object);
+          for (const object of findAffected(change.object)) {
+            onChange(object);
             queue.add(keyOf(object));
           }
         });

@@ -5,7 +5,7 @@
 import type { Refusal } from '../../api/core/refusal.js';
 import { TERRAFORM_API } from '../../api/terraform/annotations.js';
 import type { RunOrigin } from '../../api/terraform/annotations.js';
-import { isEnd } from '../../api/terraform/run-ends.js';
+import { isTerminalRunPhase } from '../../api/terraform/run-ends.js';
 import type { TerraformRun, TerraformRunSpec } from '../../api/terraform/schema/run.js';
 import type { Workspace } from '../../api/terraform/schema/workspace.js';
 import { runProblems } from '../../api/terraform/validate/spec-problems.js';
@@ -14,13 +14,17 @@ import { runWorkflowId } from '../../workflows/terraform/contract.js';
 import type { Subject } from '../core/access.js';
 import { refOf } from '../core/object-ref.js';
 import { withRequest } from '../core/requests.js';
-import { createRun, DROVER, originOf } from './activities/create-run.js';
+import { createStampedTfRun, SYSTEM_REQUESTER, readRunOrigin } from './activities/create-run.js';
 import type { OwnerReference } from './activities/create-run.js';
-import type { IacAuthority } from './review/authority.js';
+import type { IacAuthorizer } from './review/authority.js';
 import { RUN_REQUESTS } from './review/run-requests.js';
-import { checkFits, checkRights, checkUse } from './review/run-rights.js';
-import { findWorkspace, liveWorkspace } from './start/find-workspace.js';
-import { noWorkspace } from './start/prepare.js';
+import {
+  checkWorkspaceAcceptsRun,
+  checkRunPermissions,
+  checkAccountAndPoolUse,
+} from './review/run-rights.js';
+import { findWorkspace, getLiveWorkspace } from './start/find-workspace.js';
+import { workspaceNotFound } from './start/prepare.js';
 import type { CachedRun, IacDeps } from './types.js';
 
 /** The origin of a run that a plan action creates. */
@@ -40,7 +44,7 @@ export interface ActionRun {
   /**
    * Whether the requester needs permission for the run. False when the run rolls back the plan execution's own changes.
    */
-  needsRights: boolean;
+  needsPermissions: boolean;
 }
 
 /** The operations that plans perform on Terraform runs. */
@@ -61,12 +65,12 @@ export interface ActionRuns {
 }
 
 /** Whether a run was created for this effect. */
-export function isRunOf(
+export function isRunForEffect(
   run: TerraformRun,
   { key }: Pick<ActionOrigin, 'key'>,
   owner: { uid: string },
 ): boolean {
-  const origin = originOf(run);
+  const origin = readRunOrigin(run);
   return (
     origin?.kind === 'action' &&
     origin.key === key &&
@@ -75,30 +79,30 @@ export function isRunOf(
 }
 
 /** Implements {@link ActionRuns} on the API server and Temporal. */
-export function createActionRuns(deps: IacDeps, authority: IacAuthority): ActionRuns {
+export function createActionRuns(deps: IacDeps, authority: IacAuthorizer): ActionRuns {
   const { kube, caches, writer, runs, cluster, sealer } = deps;
   const find = (namespace: string, name: string): Promise<CachedRun | undefined> =>
     kube.get<CachedRun>({ apiVersion: TERRAFORM_API, kind: 'TerraformRun', namespace, name });
 
   return {
     find,
-    workspace: (namespace, name) => liveWorkspace(deps, namespace, name),
+    workspace: (namespace, name) => getLiveWorkspace(deps, namespace, name),
     async create(run, warn) {
-      const refusal = await judge(deps, authority, run, warn);
+      const refusal = await admitActionRun(deps, authority, run, warn);
       if (refusal !== undefined) return refusal;
       try {
-        const { needsRights: _, requester = DROVER, ...rest } = run;
-        const made = await createRun(deps, { ...rest, requester });
-        if (made.kind !== 'created') return { reason: made.reason, message: made.message };
+        const { needsPermissions: _, requester = SYSTEM_REQUESTER, ...rest } = run;
+        const result = await createStampedTfRun(deps, { ...rest, requester });
+        if (result.kind !== 'created') return { reason: result.reason, message: result.message };
       } catch (error) {
         if (!(error instanceof KubeError) || isRetryable(error)) throw error;
         const reason = error.reason === '' ? 'Refused' : error.reason;
         return { reason, message: `cannot create run "${run.name}": ${error.message}` };
       }
-      const made = await find(run.namespace, run.name);
-      if (made !== undefined) caches.runs.learn(made);
+      const created = await find(run.namespace, run.name);
+      if (created !== undefined) caches.runs.learn(created);
       return (
-        made ?? {
+        created ?? {
           reason: 'RunDeleted',
           message: `run "${run.name}" was deleted immediately after it was created`,
         }
@@ -114,7 +118,7 @@ export function createActionRuns(deps: IacDeps, authority: IacAuthority): Action
         at: deps.now().toISOString(),
       };
       await writer.metadata(caches.runs, refOf(run), ({ metadata, status }) => {
-        if (isEnd(status?.phase)) return undefined;
+        if (isTerminalRunPhase(status?.phase)) return undefined;
         const annotations = withRequest(metadata, request, { rules: RUN_REQUESTS, sealer });
         return annotations === undefined ? undefined : { annotations };
       });
@@ -126,25 +130,25 @@ export function createActionRuns(deps: IacDeps, authority: IacAuthority): Action
 }
 
 /** Runs the checks that admission would run if the requester had created the run (T14.2). */
-async function judge(
+async function admitActionRun(
   deps: IacDeps,
-  authority: IacAuthority,
+  authority: IacAuthorizer,
   run: ActionRun,
   warn: (refusal: Refusal) => void,
 ): Promise<Refusal | undefined> {
-  const { namespace, spec, requester, needsRights } = run;
+  const { namespace, spec, requester, needsPermissions } = run;
   const [problem] = runProblems(spec);
   if (problem !== undefined)
     return { reason: problem.reason, message: `${problem.path}: ${problem.message}` };
-  const by = requester === undefined || !needsRights ? undefined : { subject: requester, namespace };
+  const by = requester === undefined || !needsPermissions ? undefined : { subject: requester, namespace };
   const isEnforced = authority.mode === 'Enforce';
-  const refusal = by && (await checkRights(authority, by, run));
+  const refusal = by && (await checkRunPermissions(authority, by, run));
   // Do not reveal whether a workspace exists to a user who may not use it.
   if (refusal !== undefined && isEnforced) return refusal;
   const workspace = await findWorkspace(deps, namespace, spec.workspaceRef.name);
-  if (workspace === undefined) return noWorkspace(namespace, spec.workspaceRef.name);
-  const unused = refusal ?? (by && (await checkUse(deps, authority, by, workspace)));
-  if (unused !== undefined && isEnforced) return unused;
-  if (unused !== undefined) warn(unused);
-  return checkFits(deps.runIndex, workspace, run);
+  if (workspace === undefined) return workspaceNotFound(namespace, spec.workspaceRef.name);
+  const useRefusal = refusal ?? (by && (await checkAccountAndPoolUse(deps, authority, by, workspace)));
+  if (useRefusal !== undefined && isEnforced) return useRefusal;
+  if (useRefusal !== undefined) warn(useRefusal);
+  return checkWorkspaceAcceptsRun(deps.runIndex, workspace, run);
 }

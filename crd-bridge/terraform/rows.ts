@@ -8,63 +8,63 @@ import type { Workspace } from '../../api/terraform/schema/workspace.js';
 import type { Change, Informer } from '../../kube/informer.js';
 import type { MirrorEnvelope } from '../../workflows/core/contract.js';
 import { findCondition } from '../core/conditions.js';
-import { entityRow } from '../core/entity-row.js';
+import { createEntityController } from '../core/entity-row.js';
 import { keyOf } from '../core/object-ref.js';
-import { objectOf, wakeOn } from '../core/row.js';
-import type { KindReview, Row, Wake } from '../core/row.js';
-import { runRow } from '../core/run-row.js';
+import { getCachedObject, enqueueOn } from '../core/row.js';
+import type { KindReview, Controller, WatchHandler } from '../core/row.js';
+import { createRunController } from '../core/run-row.js';
 import type { Services } from '../core/services.js';
 import { createActionRuns } from './action-runs.js';
 import type { ActionRuns } from './action-runs.js';
-import { originOf } from './activities/create-run.js';
-import { createRunActivities } from './activities/run-activities.js';
-import { createWorkspaceActivities } from './activities/workspace-activities.js';
-import { statusRows } from './kinds/status-kinds.js';
-import { createRunKind, rankOf } from './kinds/terraform-run.js';
+import { readRunOrigin } from './activities/create-run.js';
+import { createTfRunBridgeActivities } from './activities/run-activities.js';
+import { createTfWorkspaceBridgeActivities } from './activities/workspace-activities.js';
+import { createTfStatusControllers } from './kinds/status-kinds.js';
+import { createTerraformRunKind, rankTerraformRun } from './kinds/terraform-run.js';
 import { createWorkspaceKind, workspaceProjection } from './kinds/workspace.js';
-import { createWorkspaceLooks } from './kinds/workspace-look.js';
-import { createIacAuthority } from './review/authority.js';
+import { createWorkspaceSyncer } from './kinds/workspace-look.js';
+import { createIacAuthorizer } from './review/authority.js';
 import { createIacReview } from './review/rules.js';
-import { iacServer } from './server.js';
-import { iacSettings } from './settings.js';
-import { acknowledging } from './status/acknowledge.js';
-import { afterGone, afterRun } from './status/after-run.js';
+import { createIacServer } from './server.js';
+import { readIacSettings } from './settings.js';
+import { watchRequiredAcks } from './status/acknowledge.js';
+import { finalizeDeletedRun, finalizeEndedRun } from './status/after-run.js';
 import { createRunRetention } from './status/retention.js';
 import { createRunIndex } from './status/run-index.js';
-import { createRunMirror } from './status/run-mirror.js';
+import { createTfRunMirror } from './status/run-mirror.js';
 import { trimRun } from './status/trim-run.js';
-import { createRunVouching } from './status/vouching.js';
+import { createTfRunCallerVerifier } from './status/vouching.js';
 import type { CachedRun, IacDeps } from './types.js';
 
 /** The Terraform subsystem of the bridge. */
 export interface TerraformSystem {
   /** The controllers for workspaces, runs, tasks, triggers and targets. */
-  rows: Row[];
+  controllers: Controller[];
   /** The interface that plan actions use. */
   actionRuns: ActionRuns;
 }
 
-export function terraformSystem(services: Services): TerraformSystem {
-  const deps = dependencies(services);
-  const authority = createIacAuthority(deps);
+export function createTerraformSystem(services: Services): TerraformSystem {
+  const deps = buildDependencies(services);
+  const authority = createIacAuthorizer(deps);
   // All kinds share one set of admission rules, created on first use.
   let rules: KindReview | undefined;
   const review = (): KindReview => (rules ??= createIacReview(deps, authority));
-  const vouching = createRunVouching({ ...deps, caller: () => activityInfo().workflowExecution });
-  const runs = runRow<CachedRun>(services, {
+  const verifier = createTfRunCallerVerifier({ ...deps, caller: () => activityInfo().workflowExecution });
+  const runs = createRunController<CachedRun>(services, {
     cache: deps.caches.runs,
-    kind: createRunKind(deps),
-    mirror: createRunMirror(deps, {
-      vouching,
-      ended: (run) => afterRun(deps, run),
-      gone: (object) => afterGone(deps, object),
+    kind: createTerraformRunKind(deps),
+    mirror: createTfRunMirror(deps, {
+      verifier,
+      ended: (run) => finalizeEndedRun(deps, run),
+      gone: (object) => finalizeDeletedRun(deps, object),
     }),
     quietMs: () => 0,
-    rank: rankOf,
+    rank: rankTerraformRun,
     // Deletion waits for an apply, however long it takes (T15.4).
     deleteWaitMs: Infinity,
-    activities: createRunActivities(deps, { vouching, authority }),
-    wakes: [startable(deps), tellingMakers(deps), acknowledging(deps)],
+    activities: createTfRunBridgeActivities(deps, { verifier, authority }),
+    watches: [enqueueUnstartedRuns(deps), notifyActionWorkflows(deps), watchRequiredAcks(deps)],
     sweeps: [
       createRunRetention(deps, {
         intervalMs: services.config['retention-interval'],
@@ -74,12 +74,16 @@ export function terraformSystem(services: Services): TerraformSystem {
     review,
   });
   return {
-    rows: [workspaceRow(services, deps, review), runs, ...statusRows(services, deps, review)],
+    controllers: [
+      createWorkspaceController(services, deps, review),
+      runs,
+      ...createTfStatusControllers(services, deps, review),
+    ],
     actionRuns: createActionRuns(deps, authority),
   };
 }
 
-function dependencies(services: Services): IacDeps {
+function buildDependencies(services: Services): IacDeps {
   const { cache, config } = services;
   const of = (kind: string) => ({ apiVersion: TERRAFORM_API, kind });
   const runs = cache<CachedRun>({ ...of('TerraformRun'), trim: trimRun });
@@ -93,29 +97,29 @@ function dependencies(services: Services): IacDeps {
       targets: cache<NotificationTarget>(of('NotificationTarget')),
     },
     runIndex: createRunIndex(runs),
-    settings: iacSettings(config),
-    server: iacServer(config),
+    settings: readIacSettings(config),
+    server: createIacServer(config),
     now: () => new Date(),
   };
 }
 
 /** Creates the workspace controller. Each reconcile syncs with the server before it reconciles the workflow. */
-function workspaceRow(services: Services, deps: IacDeps, review: () => KindReview): Row {
+function createWorkspaceController(services: Services, deps: IacDeps, review: () => KindReview): Controller {
   const cache: Informer<Workspace> = deps.caches.workspaces;
-  const looks = createWorkspaceLooks(deps);
+  const syncer = createWorkspaceSyncer(deps);
   cache.onChange(({ kind, object }) => {
-    if (kind === 'gone') looks.forget(object.metadata.uid ?? '');
+    if (kind === 'gone') syncer.forget(object.metadata.uid ?? '');
   });
-  const vouch = (said: MirrorEnvelope): Promise<void> =>
-    row.mirror?.vouch(said) ?? Promise.reject(new Error('workspaces have no mirror'));
-  const row: Row = entityRow<Workspace>(services, {
+  const verify = (envelope: MirrorEnvelope): Promise<void> =>
+    controller.mirror?.verify(envelope) ?? Promise.reject(new Error('workspaces have no mirror'));
+  const controller: Controller = createEntityController<Workspace>(services, {
     cache,
-    kind: createWorkspaceKind(deps, (workspace) => looks.isBlocked(workspace)),
+    kind: createWorkspaceKind(deps, (workspace) => syncer.isBlocked(workspace)),
     projection: workspaceProjection(deps),
-    activities: createWorkspaceActivities(deps, vouch),
+    activities: createTfWorkspaceBridgeActivities(deps, verify),
     // A change to a run's phase or stage may have changed the slot holder and the state.
-    wakes: [
-      wakeOn(deps.caches.runs, (change) => {
+    watches: [
+      enqueueOn(deps.caches.runs, (change) => {
         const { metadata, spec, status } = change.object;
         const before = change.kind === 'set' ? change.previous?.status : undefined;
         const isSame = before?.phase === status?.phase && before?.stage === status?.stage;
@@ -126,27 +130,27 @@ function workspaceRow(services: Services, deps: IacDeps, review: () => KindRevie
     ],
     review,
   });
-  const { work } = row;
-  if (work === undefined) return row;
-  const looking: Row = {
-    ...row,
-    work: {
-      ...work,
+  const { reconciler } = controller;
+  if (reconciler === undefined) return controller;
+  const syncingController: Controller = {
+    ...controller,
+    reconciler: {
+      ...reconciler,
       async reconcile(key) {
-        const workspace = objectOf(cache, key);
-        if (workspace === undefined || services.gate.closed() !== undefined) return work.reconcile(key);
-        const soon = await looks.look(workspace);
-        const again = await work.reconcile(key);
-        return soon === undefined ? again : Math.min(soon, again ?? soon);
+        const workspace = getCachedObject(cache, key);
+        if (workspace === undefined || services.gate.closed() !== undefined) return reconciler.reconcile(key);
+        const syncDelayMs = await syncer.sync(workspace);
+        const requeueMs = await reconciler.reconcile(key);
+        return syncDelayMs === undefined ? requeueMs : Math.min(syncDelayMs, requeueMs ?? syncDelayMs);
       },
     },
   };
-  return looking;
+  return syncingController;
 }
 
 /** Enqueues the runs that are waiting for a newly created workspace. */
-const startable = ({ caches, runIndex }: IacDeps) =>
-  wakeOn(caches.workspaces, (change) => {
+const enqueueUnstartedRuns = ({ caches, runIndex }: IacDeps) =>
+  enqueueOn(caches.workspaces, (change) => {
     if (change.kind === 'gone' || change.previous !== undefined) return [];
     const { metadata } = change.object;
     return runIndex
@@ -162,25 +166,25 @@ const RECENT_MS = 3_600_000;
  * Sends a refresh signal to a plan action's workflow when the run that it created changes. This is only a hint: a
  * workflow that misses the signal polls later.
  */
-function tellingMakers({ caches, runs, now, log }: IacDeps): Wake {
+function notifyActionWorkflows({ caches, runs, now, log }: IacDeps): WatchHandler {
   const stateOf = ({ status }: CachedRun): string =>
     JSON.stringify([status?.phase, findCondition(status?.conditions, 'Progressing')?.reason]);
-  const isNews = (change: Change<CachedRun>): boolean => {
+  const isRelevantChange = (change: Change<CachedRun>): boolean => {
     if (change.kind === 'gone') return true;
     const { object, previous } = change;
     if (previous !== undefined) return stateOf(object) !== stateOf(previous);
     const ended = Date.parse(object.status?.completionTime ?? '');
     return now().getTime() - ended < RECENT_MS;
   };
-  const tell = async (workflowIds: readonly string[]): Promise<void> => {
-    for (const id of workflowIds) if ((await runs.look(id)) !== 'notRunning') return;
+  const signalFirstRunning = async (workflowIds: readonly string[]): Promise<void> => {
+    for (const id of workflowIds) if ((await runs.signalRefresh(id)) !== 'notRunning') return;
   };
   return {
     connect() {
       caches.runs.onChange((change) => {
-        const origin = originOf(change.object);
-        if (origin?.kind !== 'action' || !isNews(change)) return;
-        tell(origin.tells).catch((error: unknown) => {
+        const origin = readRunOrigin(change.object);
+        if (origin?.kind !== 'action' || !isRelevantChange(change)) return;
+        signalFirstRunning(origin.tells).catch((error: unknown) => {
           log.debug(
             { run: keyOf(change.object), err: error },
             'could not notify the workflow that created a run of its change',

@@ -52,19 +52,19 @@ export interface IacServer {
 }
 
 /** Rejection reasons that mean "not found". */
-const NOTHING: ReadonlySet<string> = new Set(['NotStored', 'UnknownOperation']);
+const NOT_FOUND_REASONS: ReadonlySet<string> = new Set(['NotStored', 'UnknownOperation']);
 
-const orNone = async <T>(work: Promise<T>): Promise<T | undefined> => {
+const ignoreNotFound = async <T>(work: Promise<T>): Promise<T | undefined> => {
   try {
     return await work;
   } catch (error) {
-    if (error instanceof ServerRefused && NOTHING.has(error.reason)) return undefined;
+    if (error instanceof ServerRefused && NOT_FOUND_REASONS.has(error.reason)) return undefined;
     throw error;
   }
 };
 
 /** Returns a client for the configured server, or undefined if none is configured. Connects on first use. */
-export function iacServer(config: BridgeConfig): IacServer | undefined {
+export function createIacServer(config: BridgeConfig): IacServer | undefined {
   const { 'iac-server-url': url, 'iac-server-token': token, 'iac-server-ca': caFile } = config;
   if (url === undefined || token === undefined) return undefined;
   const open = (): Promise<ServerRequests> =>
@@ -75,7 +75,7 @@ export function iacServer(config: BridgeConfig): IacServer | undefined {
       digestHeader: DIGEST_HEADER,
     });
   let opened: Promise<ServerRequests> | undefined;
-  const ask = async <T>(method: string, path: string, body?: unknown): Promise<T> => {
+  const send = async <T>(method: string, path: string, body?: unknown): Promise<T> => {
     opened ??= open();
     const requests = await opened.catch((error: unknown) => {
       // The CA file may appear later, so retry on the next call.
@@ -84,38 +84,41 @@ export function iacServer(config: BridgeConfig): IacServer | undefined {
     });
     return requests.json<T>(method, path, body);
   };
-  return serverOver(ask);
+  return createIacServerClient(send);
 }
 
 /** @param send sends one JSON request */
-export function serverOver(ask: <T>(method: string, path: string, body?: unknown) => Promise<T>): IacServer {
+export function createIacServerClient(
+  send: <T>(method: string, path: string, body?: unknown) => Promise<T>,
+): IacServer {
   const run = (uid: string, what: string): string => `${RUNS_PATH}/${uid}/${what}`;
   const state = (uid: string, what: string): string => `${STATES_PATH}/${uid}/${what}`;
   const operation = (id: string, what = ''): string =>
     `${OPERATIONS_PATH}/${id}${what === '' ? '' : `/${what}`}`;
   return {
-    pin: (pin) => ask('PUT', run(pin.run, 'pin'), pin),
-    pinOf: (uid) => orNone(ask('GET', run(uid, 'pin'))),
-    planOf: (uid) => orNone(ask('GET', run(uid, 'plan'))),
-    permit: (uid, permit) => ask('PUT', run(uid, 'permit'), permit),
-    permitOf: (uid) => orNone(ask('GET', run(uid, 'permit'))),
+    pin: (pin) => send('PUT', run(pin.run, 'pin'), pin),
+    pinOf: (uid) => ignoreNotFound(send('GET', run(uid, 'pin'))),
+    planOf: (uid) => ignoreNotFound(send('GET', run(uid, 'plan'))),
+    permit: (uid, permit) => send('PUT', run(uid, 'permit'), permit),
+    permitOf: (uid) => ignoreNotFound(send('GET', run(uid, 'permit'))),
     finish: async (uid) => {
-      await orNone(ask('POST', run(uid, 'finish'), {}));
+      await ignoreNotFound(send('POST', run(uid, 'finish'), {}));
     },
-    describe: (uid, facts) => ask('PUT', state(uid, 'workspace'), facts),
-    slot: (uid) => ask('GET', state(uid, 'slot')),
-    free: (uid, turn) => ask('POST', state(uid, 'free'), { turn }),
-    startEmpty: (uid) => ask('POST', state(uid, 'start-empty'), {}),
+    describe: (uid, facts) => send('PUT', state(uid, 'workspace'), facts),
+    slot: (uid) => send('GET', state(uid, 'slot')),
+    free: (uid, turn) => send('POST', state(uid, 'free'), { turn }),
+    startEmpty: (uid) => send('POST', state(uid, 'start-empty'), {}),
     applyOf: async (uid) => {
       const id = operationId(uid, { kind: 'apply' });
-      return (await orNone(ask<OperationView>('GET', operation(id))))?.record;
+      return (await ignoreNotFound(send<OperationView>('GET', operation(id))))?.record;
     },
     control: (id, order) =>
-      orNone(ask<object>('POST', operation(id, 'control'), order).then(() => 'ordered')),
+      ignoreNotFound(send<object>('POST', operation(id, 'control'), order).then(() => 'ordered')),
     override: async (uid, stage, task, override) => {
-      await ask('POST', run(uid, `tasks/${stage}/${encodeURIComponent(task)}/override`), override);
+      await send('POST', run(uid, `tasks/${stage}/${encodeURIComponent(task)}/override`), override);
     },
-    facts: () => ask('GET', TASKS_PATH),
-    revoke: (id, order) => orNone(ask<object>('POST', operation(id, 'revoke'), order).then(() => 'recorded')),
+    facts: () => send('GET', TASKS_PATH),
+    revoke: (id, order) =>
+      ignoreNotFound(send<object>('POST', operation(id, 'revoke'), order).then(() => 'recorded')),
   };
 }

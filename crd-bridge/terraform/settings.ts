@@ -2,7 +2,7 @@ import type { BridgeConfig } from '../config.js';
 import type { IacSettings } from './types.js';
 
 /** Reads the Terraform settings from the bridge's flags. */
-export function iacSettings(config: BridgeConfig): IacSettings {
+export function readIacSettings(config: BridgeConfig): IacSettings {
   const account = config['default-service-account'];
   const globalNamespace = config['iac-global-namespace'];
   return {

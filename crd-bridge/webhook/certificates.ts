@@ -4,10 +4,10 @@
  */
 import { createPrivateKey, randomBytes, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { issueCertificate, makeAuthority, validFor } from '../../runtime/x509.js';
+import { issueCertificate, createCertificateAuthority, validFor } from '../../runtime/x509.js';
 
 /** The certificates and keys of a webhook server, in PEM. */
-export interface Material {
+export interface CertificateMaterial {
   /** The CAs to trust: the current one first, then earlier ones that have not expired. */
   caBundle: string;
   /** The key of the current CA. */
@@ -17,13 +17,13 @@ export interface Material {
   key: string;
 }
 
-export interface Lifetimes {
+export interface CertificateLifetimes {
   authorityMs: number;
   servingMs: number;
 }
 
-export interface Renewal {
-  material: Material;
+export interface CertificateRenewal {
+  material: CertificateMaterial;
   /** Whether any part was renewed. */
   changed: boolean;
 }
@@ -35,31 +35,31 @@ const PEM_BLOCK = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
  * issued for other hosts. A new CA is only added to the bundle. The serving certificate is kept until its own renewal,
  * so that clients trust the new CA before it signs anything.
  */
-export async function renew(
-  present: Partial<Material> | undefined,
-  options: { hosts: readonly string[]; now: Date; lifetimes: Lifetimes },
-): Promise<Renewal> {
+export async function renewCertificates(
+  present: Partial<CertificateMaterial> | undefined,
+  options: { hosts: readonly string[]; now: Date; lifetimes: CertificateLifetimes },
+): Promise<CertificateRenewal> {
   const { hosts, now, lifetimes } = options;
-  const trusted = authoritiesOf(present?.caBundle).filter((ca) => endOf(ca) > now);
+  const trusted = parseCaBundle(present?.caBundle).filter((ca) => expiryOf(ca) > now);
   const newest = trusted[0];
   let caKey = present?.caKey ?? '';
   let bundle = trusted;
-  if (newest === undefined || isDue(newest, now) || !fits(newest, caKey)) {
+  if (newest === undefined || isRenewalDue(newest, now) || !matchesKey(newest, caKey)) {
     // A unique name distinguishes successive CAs in a bundle.
     const name = `drover webhook authority ${randomBytes(4).toString('hex')}`;
-    const made = await makeAuthority(name, validFor(now, lifetimes.authorityMs));
+    const made = await createCertificateAuthority(name, validFor(now, lifetimes.authorityMs));
     caKey = made.key;
     bundle = [new X509Certificate(made.cert), ...trusted];
   }
-  const [authority] = bundle;
-  if (authority === undefined) throw new Error('unreachable: a CA was just created');
+  const [issuer] = bundle;
+  if (issuer === undefined) throw new Error('unreachable: a CA was just created');
   const caBundle = bundle.map((ca) => ca.toString()).join('');
-  if (isGood(present, bundle, hosts, now)) {
+  if (isServingCertificateUsable(present, bundle, hosts, now)) {
     const { cert = '', key = '' } = present ?? {};
     return { material: { caBundle, caKey, cert, key }, changed: caBundle !== present?.caBundle };
   }
   const serving = await issueCertificate(
-    { cert: authority.toString(), key: caKey },
+    { cert: issuer.toString(), key: caKey },
     {
       commonName: 'drover webhook',
       hosts,
@@ -78,32 +78,32 @@ export interface Validity {
 /** Undefined if the certificate cannot be parsed. */
 export function validityOf(cert: string): Validity | undefined {
   const found = read(cert);
-  return found === undefined ? undefined : { from: new Date(found.validFrom), until: endOf(found) };
+  return found === undefined ? undefined : { from: new Date(found.validFrom), until: expiryOf(found) };
 }
 
 /** Whether a certificate is past two thirds of its lifetime. */
-const isDue = (cert: X509Certificate, now: Date): boolean => {
+const isRenewalDue = (cert: X509Certificate, now: Date): boolean => {
   const from = Date.parse(cert.validFrom);
-  return now.getTime() >= from + ((endOf(cert).getTime() - from) * 2) / 3;
+  return now.getTime() >= from + ((expiryOf(cert).getTime() - from) * 2) / 3;
 };
 
-const endOf = (cert: X509Certificate): Date => new Date(cert.validTo);
+const expiryOf = (cert: X509Certificate): Date => new Date(cert.validTo);
 
-function isGood(
-  present: Partial<Material> | undefined,
+function isServingCertificateUsable(
+  present: Partial<CertificateMaterial> | undefined,
   trusted: readonly X509Certificate[],
   hosts: readonly string[],
   now: Date,
 ): boolean {
   const cert = read(present?.cert);
-  if (cert === undefined || isDue(cert, now) || !fits(cert, present?.key ?? '')) return false;
-  const knowsHosts = hosts.every(
+  if (cert === undefined || isRenewalDue(cert, now) || !matchesKey(cert, present?.key ?? '')) return false;
+  const coversHosts = hosts.every(
     (host) => (isIP(host) === 0 ? cert.checkHost(host) : cert.checkIP(host)) !== undefined,
   );
-  return knowsHosts && trusted.some((ca) => cert.checkIssued(ca) && cert.verify(ca.publicKey));
+  return coversHosts && trusted.some((ca) => cert.checkIssued(ca) && cert.verify(ca.publicKey));
 }
 
-function fits(cert: X509Certificate, key: string): boolean {
+function matchesKey(cert: X509Certificate, key: string): boolean {
   try {
     return cert.checkPrivateKey(createPrivateKey(key));
   } catch {
@@ -119,5 +119,5 @@ function read(pem: string | undefined): X509Certificate | undefined {
   }
 }
 
-const authoritiesOf = (bundle: string | undefined): X509Certificate[] =>
+const parseCaBundle = (bundle: string | undefined): X509Certificate[] =>
   (bundle?.match(PEM_BLOCK) ?? []).flatMap((pem) => read(pem) ?? []);

@@ -4,12 +4,12 @@ import type { KindDescriptor } from '../../api/core/kind-descriptor.js';
 import type { KubeObject } from '../../kube/object.js';
 
 /** How the API server reaches the bridge. */
-export type Reach =
+export type WebhookEndpoint =
   | { kind: 'url'; url: string }
   | { kind: 'service'; namespace: string; name: string; port: number };
 
-export interface ConfigurationOptions {
-  reach: Reach;
+export interface WebhookConfigurationOptions {
+  reach: WebhookEndpoint;
   /** User name of the bridge, whose own writes are not reviewed. */
   account: string;
   /** The CA bundle in PEM. Absent if another tool injects it. */
@@ -40,10 +40,10 @@ export interface WebhookConfiguration extends KubeObject {
 }
 
 /** Name of both configurations. */
-export const CONFIGURATION = 'drover';
+export const WEBHOOK_CONFIGURATION_NAME = 'drover';
 
 /** The paths of the webhook server. */
-export const PATHS = { validate: '/validate', stamp: '/stamp' } as const;
+export const WEBHOOK_PATHS = { validate: '/validate', stamp: '/stamp' } as const;
 
 const TYPE = 'admissionregistration.k8s.io/v1';
 
@@ -54,10 +54,10 @@ const TYPE = 'admissionregistration.k8s.io/v1';
  * spec change to a kind that stays active while terminating.
  */
 export function webhookConfigurations(
-  options: ConfigurationOptions,
+  options: WebhookConfigurationOptions,
   kinds: readonly KindDescriptor[],
 ): WebhookConfiguration[] {
-  const metadata = { name: CONFIGURATION, labels: { 'app.kubernetes.io/name': 'drover' } };
+  const metadata = { name: WEBHOOK_CONFIGURATION_NAME, labels: { 'app.kubernetes.io/name': 'drover' } };
   const reviewed = kinds.filter((kind) => kind.reviewed);
   const groups = groupBy(reviewed, ({ group }) => group);
   return [
@@ -81,7 +81,7 @@ export function webhookConfigurations(
 }
 
 /** Excludes the bridge's own writes. */
-export const notTheBridge = ({ account }: ConfigurationOptions): MatchCondition => ({
+export const excludeBridgeWrites = ({ account }: WebhookConfigurationOptions): MatchCondition => ({
   name: 'not-the-bridge',
   expression: `request.userInfo.username != ${JSON.stringify(account)}`,
 });
@@ -91,23 +91,23 @@ const NOT_BEING_DELETED: MatchCondition = {
 };
 
 function validating(
-  options: ConfigurationOptions,
+  options: WebhookConfigurationOptions,
   group: string,
   kinds: readonly KindDescriptor[],
 ): Webhook[] {
   // A kind that accepts manual requests stays active while terminating, and acts on its current spec.
-  const actsToTheEnd = kinds.some(({ stamps }) => (stamps?.requests ?? []).length > 0);
+  const isActiveWhileTerminating = kinds.some(({ stamps }) => (stamps?.requests ?? []).length > 0);
   return [
-    webhook(options, {
+    buildWebhook(options, {
       name: `validate.${group}`,
-      path: PATHS.validate,
+      path: WEBHOOK_PATHS.validate,
       operations: ['CREATE', 'UPDATE'],
       kinds,
       failurePolicy: 'Fail',
       timeoutSeconds: 5,
       matchConditions: [
-        notTheBridge(options),
-        ...(actsToTheEnd ? [] : [NOT_BEING_DELETED]),
+        excludeBridgeWrites(options),
+        ...(isActiveWhileTerminating ? [] : [NOT_BEING_DELETED]),
         {
           name: 'spec-is-new',
           expression:
@@ -115,14 +115,14 @@ function validating(
         },
       ],
     }),
-    webhook(options, {
+    buildWebhook(options, {
       name: `protect.${group}`,
-      path: PATHS.validate,
+      path: WEBHOOK_PATHS.validate,
       operations: ['DELETE'],
       kinds,
       failurePolicy: 'Ignore',
       timeoutSeconds: 3,
-      matchConditions: [notTheBridge(options)],
+      matchConditions: [excludeBridgeWrites(options)],
     }),
   ];
 }
@@ -131,22 +131,26 @@ function validating(
  * A stamped kind has two webhooks: one fails closed for annotations that could be forged, and one fails open for
  * cancels.
  */
-function mutating(options: ConfigurationOptions, group: string, kinds: readonly KindDescriptor[]): Webhook[] {
+function mutating(
+  options: WebhookConfigurationOptions,
+  group: string,
+  kinds: readonly KindDescriptor[],
+): Webhook[] {
   return kinds.flatMap((kind) => {
     if (kind.stamps === undefined) return [];
     const { guarded, cancel, requests = [] } = kind.stamps;
-    const forged = [...guarded, ...requests].map(differs).join(' || ');
-    const common = { path: PATHS.stamp, kinds: [kind], timeoutSeconds: 3 };
+    const forged = [...guarded, ...requests].map(annotationChangedExpression).join(' || ');
+    const common = { path: WEBHOOK_PATHS.stamp, kinds: [kind], timeoutSeconds: 3 };
     // The first stamped kind gets the unqualified name.
     const suffix =
       kind === kinds.find(({ stamps }) => stamps !== undefined) ? group : `${kind.plural}.${group}`;
-    const stamp = webhook(options, {
+    const stamp = buildWebhook(options, {
       ...common,
       name: `stamp.${suffix}`,
       operations: ['CREATE', 'UPDATE'],
       failurePolicy: 'Fail',
       matchConditions: [
-        notTheBridge(options),
+        excludeBridgeWrites(options),
         // A terminating object can still receive manual requests.
         ...(requests.length > 0 ? [] : [NOT_BEING_DELETED]),
         // On an update, only approval answers and forgery attempts change these annotations.
@@ -156,15 +160,15 @@ function mutating(options: ConfigurationOptions, group: string, kinds: readonly 
     if (cancel === undefined) return [stamp];
     return [
       stamp,
-      webhook(options, {
+      buildWebhook(options, {
         ...common,
         name: `stamp-cancel.${suffix}`,
         operations: ['UPDATE'],
         failurePolicy: 'Ignore',
         matchConditions: [
-          notTheBridge(options),
+          excludeBridgeWrites(options),
           NOT_BEING_DELETED,
-          { name: 'cancel-changes', expression: `(${differs(cancel)}) && !(${forged})` },
+          { name: 'cancel-changes', expression: `(${annotationChangedExpression(cancel)}) && !(${forged})` },
         ],
       }),
     ];
@@ -174,15 +178,15 @@ function mutating(options: ConfigurationOptions, group: string, kinds: readonly 
 /**
  * Builds a CEL expression that is true if an annotation has changed. An empty annotation differs from a missing one.
  */
-export function differs(annotation: string): string {
+export function annotationChangedExpression(annotation: string): string {
   const value = (object: string): string =>
     `(has(${object}.metadata.annotations) && "${annotation}" in ${object}.metadata.annotations ? "=" + ${object}.metadata.annotations["${annotation}"] : "")`;
   return `${value('object')} != ${value('oldObject')}`;
 }
 
-export function webhook(
-  options: ConfigurationOptions,
-  row: {
+export function buildWebhook(
+  options: WebhookConfigurationOptions,
+  entry: {
     name: string;
     path: string;
     operations: string[];
@@ -193,7 +197,7 @@ export function webhook(
   },
 ): Webhook {
   const { reach, caBundle } = options;
-  const { path, operations, kinds, matchConditions, ...rest } = row;
+  const { path, operations, kinds, matchConditions, ...rest } = entry;
   return {
     ...rest,
     // Another project's kinds worked without Drover, and must keep working while no bridge is available.

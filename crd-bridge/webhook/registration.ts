@@ -1,10 +1,10 @@
 import type { KindDescriptor } from '../../api/core/kind-descriptor.js';
 import type { KubeClient } from '../../kube/client.js';
 import { webhookConfigurations } from './configuration.js';
-import type { ConfigurationOptions, WebhookConfiguration } from './configuration.js';
+import type { WebhookConfigurationOptions, WebhookConfiguration } from './configuration.js';
 
 /** Registers the webhooks with the API server. */
-export interface Registration {
+export interface WebhookRegistration {
   /**
    * Updates the webhook configurations.
    *
@@ -14,7 +14,7 @@ export interface Registration {
 }
 
 export interface RegistrationOptions {
-  reach: ConfigurationOptions['reach'];
+  reach: WebhookConfigurationOptions['reach'];
   kinds: readonly KindDescriptor[];
   /** Resolves the bridge's own user name. */
   account: () => Promise<string>;
@@ -25,7 +25,10 @@ export interface RegistrationOptions {
 const FIELD_MANAGER = 'drover-webhook';
 
 /** Manages the whole configurations with server-side apply, which reverts any external change or deletion. */
-export function ownRegistration(kube: KubeClient, options: RegistrationOptions): Registration {
+export function createManagedRegistration(
+  kube: KubeClient,
+  options: RegistrationOptions,
+): WebhookRegistration {
   return {
     async publish(caBundle) {
       const account = await options.account();
@@ -47,7 +50,10 @@ export function ownRegistration(kube: KubeClient, options: RegistrationOptions):
 }
 
 /** Injects the CA bundle into externally managed configurations, and changes nothing else. */
-export function foreignRegistration(kube: KubeClient, options: RegistrationOptions): Registration {
+export function createCaInjectingRegistration(
+  kube: KubeClient,
+  options: RegistrationOptions,
+): WebhookRegistration {
   return {
     async publish(caBundle) {
       for (const wanted of (options.configurations ?? webhookConfigurations)(

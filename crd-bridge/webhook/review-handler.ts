@@ -7,13 +7,13 @@ import { readTraceContext } from '../../api/core/trace-context.js';
 import { NO_TRACING } from '../../runtime/tracing/tracing.js';
 import type { OpenSpan, Tracing } from '../../runtime/tracing/tracing.js';
 import type { Log } from '../core/log.js';
-import { answer, readReview } from '../core/review.js';
-import type { ReviewRequest, Rules, ReviewResponse } from '../core/review.js';
-import { createSlots } from './slots.js';
+import { buildAdmissionReview, parseAdmissionReview } from '../core/review.js';
+import type { ReviewRequest, AdmissionRules, ReviewResponse } from '../core/review.js';
+import { createReviewSlots } from './slots.js';
 import { requestUrl } from '../../runtime/request-url.js';
 
 export interface ReviewHandlerOptions {
-  rules: Rules;
+  rules: AdmissionRules;
   /** The kinds that may appear as metric labels. */
   kinds: ReadonlySet<string>;
   log: Log;
@@ -44,7 +44,7 @@ const CONCURRENCY = 32;
 /** Any further requests are already queued in the API servers' clients. */
 const MAX_WAITING = 512;
 /** Timeout for getting a slot, and separately for the review. It is below the API server's 5 s webhook timeout. */
-export const ANSWER_MS = 4500;
+export const REVIEW_TIMEOUT_MS = 4500;
 
 /**
  * Creates the request handler.
@@ -55,19 +55,19 @@ export const ANSWER_MS = 4500;
 export function createReviewHandler(
   options: ReviewHandlerOptions,
 ): (request: IncomingMessage) => Promise<object> {
-  const slots = createSlots({
-    atOnce: options.concurrency ?? CONCURRENCY,
+  const slots = createReviewSlots({
+    concurrency: options.concurrency ?? CONCURRENCY,
     waiting: MAX_WAITING,
-    timeoutMs: ANSWER_MS,
+    timeoutMs: REVIEW_TIMEOUT_MS,
   });
   return async (request) => {
     if (request.method !== 'POST') throw new HttpError(405, 'expects POST');
-    const end = await slots.take();
-    if (end === undefined) throw new HttpError(503, 'too many concurrent reviews; try again', 'busy');
+    const release = await slots.take();
+    if (release === undefined) throw new HttpError(503, 'too many concurrent reviews; try again', 'busy');
     try {
       return await withDeadline(review(options, request));
     } finally {
-      end();
+      release();
     }
   };
 }
@@ -75,11 +75,11 @@ export function createReviewHandler(
 async function review(options: ReviewHandlerOptions, request: IncomingMessage): Promise<object> {
   const startedAt = Date.now();
   const path = requestUrl(request).pathname;
-  const asked = readReview(parse(await readBody(request)));
-  if (typeof asked === 'string') throw new HttpError(400, asked);
+  const admission = parseAdmissionReview(parse(await readBody(request)));
+  if (typeof admission === 'string') throw new HttpError(400, admission);
   const { tracing = NO_TRACING } = options;
   const { headers } = request;
-  const { namespace, operation, object, oldObject } = asked;
+  const { namespace, operation, object, oldObject } = admission;
   const about = object ?? oldObject;
   return tracing.inSpan(
     {
@@ -88,7 +88,7 @@ async function review(options: ReviewHandlerOptions, request: IncomingMessage): 
       kind: 'server',
       startedAt,
       attributes: {
-        'drover.kind': kindOf(options, asked),
+        'drover.kind': kindOf(options, admission),
         'drover.object': `${namespace}/${about?.metadata.name || (about?.metadata.generateName ?? '')}`,
         'drover.admission.operation': operationOf(operation),
       },
@@ -96,33 +96,33 @@ async function review(options: ReviewHandlerOptions, request: IncomingMessage): 
         readTraceContext({ traceparent: headers.traceparent, tracestate: headers.tracestate }) ??
         readTraceContext({ traceparent: about?.metadata.annotations?.[ANNOTATIONS.traceparent] }),
     },
-    (span) => decide(options, path, asked, span),
+    (span) => applyRules(options, path, admission, span),
   );
 }
 
-async function decide(
+async function applyRules(
   options: ReviewHandlerOptions,
   path: string,
-  asked: ReviewRequest,
+  admission: ReviewRequest,
   span: OpenSpan,
 ): Promise<object> {
   const started = process.hrtime.bigint();
   let result: 'allowed' | 'refused' | 'error' = 'error';
   try {
-    const pending = options.rules(path, asked);
+    const pending = options.rules(path, admission);
     if (pending === undefined) throw new HttpError(404, `nothing is served at ${path}`);
     const response = await pending;
     result = response.allowed ? 'allowed' : 'refused';
     if (!response.allowed) {
-      logRefusal(options.log, asked, response);
+      logRefusal(options.log, admission, response);
       span.set({ 'drover.reason': response.causes[0]?.reason ?? response.reason });
     }
-    return answer(asked, response);
+    return buildAdmissionReview(admission, response);
   } finally {
     span.set({ 'drover.admission.result': result });
     const labels = {
-      kind: kindOf(options, asked),
-      operation: operationOf(asked.operation),
+      kind: kindOf(options, admission),
+      operation: operationOf(admission.operation),
       result,
     };
     options.reviews.observe(labels, Number(process.hrtime.bigint() - started) / 1e9);
@@ -167,13 +167,13 @@ function parse(text: string): unknown {
 
 async function withDeadline<T>(pending: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
+  const timeout = new Promise<never>((_, reject) => {
     timer = setTimeout(() => {
-      reject(new HttpError(503, `no response within ${ANSWER_MS} ms`, 'late'));
-    }, ANSWER_MS);
+      reject(new HttpError(503, `no response within ${REVIEW_TIMEOUT_MS} ms`, 'late'));
+    }, REVIEW_TIMEOUT_MS);
   });
   try {
-    return await Promise.race([pending, late]);
+    return await Promise.race([pending, timeout]);
   } finally {
     clearTimeout(timer);
   }

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../api/core/group.js';
-import { allowed } from '../core/review.js';
+import { allowedResponse } from '../core/review.js';
 import type { ReviewRequest, ReviewResponse } from '../core/review.js';
-import { reviewsOf } from './reviews.js';
+import { createAdmissionRules } from './reviews.js';
 
 const TRACEPARENT = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
 const PATH = `/metadata/annotations/${ANNOTATIONS.traceparent.replace('/', '~1')}`;
@@ -13,9 +13,11 @@ async function patchOf(
   request: Partial<ReviewRequest> = {},
   traceparent: string | undefined = TRACEPARENT,
 ): Promise<unknown> {
-  const rows = [{ cache: { kind: 'Kind' }, review: () => ({ validate: allowed, stamp: () => response }) }];
+  const controllers = [
+    { cache: { kind: 'Kind' }, review: () => ({ validate: allowedResponse, stamp: () => response }) },
+  ];
   const tracing = { current: () => (traceparent === undefined ? undefined : { traceparent }) };
-  const given = await reviewsOf(rows as never, tracing)('/stamp', {
+  const given = await createAdmissionRules(controllers as never, tracing)('/stamp', {
     uid: 'u',
     kind: 'Kind',
     operation: 'CREATE',
@@ -30,17 +32,22 @@ async function patchOf(
 it('adds the traceparent annotation to an object that is created within a trace', async () => {
   const own = { op: 'add', path: PATH, value: TRACEPARENT };
   const first = { op: 'add' as const, path: '/metadata/annotations', value: {} };
-  expect(await patchOf(allowed())).toEqual([first, own]);
-  expect(await patchOf({ ...allowed(), patch: [first] } as ReviewResponse)).toEqual([first, own]);
+  expect(await patchOf(allowedResponse())).toEqual([first, own]);
+  expect(await patchOf({ ...allowedResponse(), patch: [first] } as ReviewResponse)).toEqual([first, own]);
   const object = { metadata: { name: 'e', annotations: { a: 'b' } } };
-  expect(await patchOf(allowed(), { object })).toEqual([own]);
+  expect(await patchOf(allowedResponse(), { object })).toEqual([own]);
 });
 
 it('adds no traceparent on an update, on a rejection or outside a trace', async () => {
-  expect(await patchOf(allowed(), { operation: 'UPDATE' })).toBeUndefined();
+  expect(await patchOf(allowedResponse(), { operation: 'UPDATE' })).toBeUndefined();
   const refusal = { allowed: false, code: 403, reason: 'R', message: 'm', causes: [], warnings: [] } as const;
   expect(await patchOf({ ...refusal, causes: [], warnings: [] })).toBe('refused');
-  const rows = [{ cache: { kind: 'Kind' }, review: () => ({ validate: allowed, stamp: () => allowed() }) }];
+  const controllers = [
+    {
+      cache: { kind: 'Kind' },
+      review: () => ({ validate: allowedResponse, stamp: () => allowedResponse() }),
+    },
+  ];
   const request = {
     uid: 'u',
     kind: 'Kind',
@@ -49,5 +56,5 @@ it('adds no traceparent on an update, on a rejection or outside a trace', async 
     namespace: 'n',
     object: { metadata: { name: 'e' } },
   };
-  expect(await reviewsOf(rows as never)('/stamp', request)).toEqual(allowed());
+  expect(await createAdmissionRules(controllers as never)('/stamp', request)).toEqual(allowedResponse());
 });

@@ -1,30 +1,32 @@
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { NO_TRACING } from '../../runtime/tracing/tracing.js';
 import type { TraceContext, Tracing } from '../../runtime/tracing/tracing.js';
-import { allowed } from '../core/review.js';
-import type { JsonPatch, ReviewRequest, ReviewResponse, Rules } from '../core/review.js';
-import type { Row } from '../core/row.js';
-import { PATHS } from './configuration.js';
+import { allowedResponse } from '../core/review.js';
+import type { JsonPatch, ReviewRequest, ReviewResponse, AdmissionRules } from '../core/review.js';
+import type { Controller } from '../core/row.js';
+import { WEBHOOK_PATHS } from './configuration.js';
 
 /** Routes each request to the controller of its kind. Kinds that no controller reviews are allowed. */
-export function reviewsOf(
-  rows: readonly Pick<Row, 'cache' | 'review'>[],
+export function createAdmissionRules(
+  controllers: readonly Pick<Controller, 'cache' | 'review'>[],
   tracing: Pick<Tracing, 'current'> = NO_TRACING,
-): Rules {
+): AdmissionRules {
   const byKind = new Map(
-    rows.flatMap(({ cache, review }) => (review === undefined ? [] : [[cache.kind, review()] as const])),
+    controllers.flatMap(({ cache, review }) =>
+      review === undefined ? [] : [[cache.kind, review()] as const],
+    ),
   );
   return (path, request) => {
     const review = byKind.get(request.kind);
     switch (path) {
-      case PATHS.validate:
-        return review?.validate(request) ?? allowed();
-      case PATHS.stamp: {
-        const response = review?.stamp?.(request) ?? allowed();
-        const place = tracing.current();
-        return place === undefined
+      case WEBHOOK_PATHS.validate:
+        return review?.validate(request) ?? allowedResponse();
+      case WEBHOOK_PATHS.stamp: {
+        const response = review?.stamp?.(request) ?? allowedResponse();
+        const traceContext = tracing.current();
+        return traceContext === undefined
           ? response
-          : Promise.resolve(response).then((given) => withTrace(given, request, place));
+          : Promise.resolve(response).then((given) => withTrace(given, request, traceContext));
       }
       default:
         return undefined;
@@ -36,7 +38,7 @@ export function reviewsOf(
 function withTrace(
   response: ReviewResponse,
   { operation, object }: ReviewRequest,
-  place: TraceContext,
+  traceContext: TraceContext,
 ): ReviewResponse {
   if (operation !== 'CREATE' || object === undefined || !response.allowed) return response;
   const { patch = [] } = response;
@@ -47,7 +49,7 @@ function withTrace(
     {
       op: 'add',
       path: `${ANNOTATIONS_PATH}/${ANNOTATIONS.traceparent.replaceAll('/', '~1')}`,
-      value: place.traceparent,
+      value: traceContext.traceparent,
     },
   ];
   return { ...response, patch: [...patch, ...added] };

@@ -5,15 +5,15 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { validatePlan, validateWorkflow } from '../../api/plan/validate/index.js';
 import type { KubeClient } from '../../kube/client.js';
 import { createTestSealer } from '../plan/testing/sealer.js';
-import { createAuthority } from '../plan/review/authority.js';
-import { renew } from './certificates.js';
-import type { Material } from './certificates.js';
-import { responseTo } from '../core/review.js';
-import type { Rules } from '../core/review.js';
+import { createPlanAuthorizer } from '../plan/review/authority.js';
+import { renewCertificates } from './certificates.js';
+import type { CertificateMaterial } from './certificates.js';
+import { responseForProblems } from '../core/review.js';
+import type { AdmissionRules } from '../core/review.js';
 import { serveReviews } from './server.js';
 import type { WebhookServer } from './server.js';
-import { stamp } from '../plan/review/stamp.js';
-import type { StampDeps } from '../plan/review/stamp.js';
+import { stampExecution } from '../plan/review/stamp.js';
+import type { ExecutionStampDeps } from '../plan/review/stamp.js';
 
 const reviews = new Histogram({
   name: 'reviews',
@@ -33,20 +33,20 @@ const log = {
 };
 const kube = {} as KubeClient;
 const deps = {
-  dr: { kube, sealer: createTestSealer() } as unknown as StampDeps['dr'],
-  authority: createAuthority(kube, 'Off'),
+  dr: { kube, sealer: createTestSealer() } as unknown as ExecutionStampDeps['dr'],
+  authority: createPlanAuthorizer(kube, 'Off'),
   lookups: { plan: () => Promise.resolve(undefined) },
 };
-const rules: Rules = (path, review) => {
+const rules: AdmissionRules = (path, review) => {
   switch (path) {
     case '/validate':
-      return responseTo(
+      return responseForProblems(
         review.kind === 'DRPlan'
           ? validatePlan(review.object, () => undefined)
           : validateWorkflow(review.object),
       );
     case '/stamp':
-      return stamp(deps, review);
+      return stampExecution(deps, review);
     case '/bug':
       throw new Error('a bug');
     default:
@@ -54,11 +54,11 @@ const rules: Rules = (path, review) => {
   }
 };
 
-let material: Material;
+let material: CertificateMaterial;
 let server: WebhookServer;
 beforeAll(async () => {
   const lifetimes = { servingMs: 3_600_000, authorityMs: 3_600_000 };
-  ({ material } = await renew(undefined, { hosts: ['127.0.0.1'], now: new Date(), lifetimes }));
+  ({ material } = await renewCertificates(undefined, { hosts: ['127.0.0.1'], now: new Date(), lifetimes }));
   server = await serveReviews({
     host: '127.0.0.1',
     port: 0,
@@ -142,7 +142,11 @@ describe('the server', () => {
 
   it('switches to a new certificate without interruption', async () => {
     const lifetimes = { servingMs: 3_600_000, authorityMs: 3_600_000 };
-    const { material: next } = await renew(undefined, { hosts: ['127.0.0.1'], now: new Date(), lifetimes });
+    const { material: next } = await renewCertificates(undefined, {
+      hosts: ['127.0.0.1'],
+      now: new Date(),
+      lifetimes,
+    });
     server.setCertificate(next);
     // Open connections keep working; new ones need the new CA.
     expect((await post('/validate', review({ spec: {} }))).status).toBe(200);

@@ -3,10 +3,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { errorMessage } from '../../api/core/errors.js';
 import { listen } from '../../runtime/listen.js';
-import { ANSWER_MS, createReviewHandler, HttpError } from './review-handler.js';
+import { REVIEW_TIMEOUT_MS, createReviewHandler, HttpError } from './review-handler.js';
 import type { ReviewFailure, ReviewHandlerOptions } from './review-handler.js';
 
-export interface ServerOptions extends ReviewHandlerOptions {
+export interface WebhookServerOptions extends ReviewHandlerOptions {
   host: string;
   port: number;
   certificate: { cert: string; key: string };
@@ -25,7 +25,7 @@ export interface WebhookServer {
 const KEEP_ALIVE_MS = 300_000;
 
 /** Serves reviews over TLS. */
-export async function serveReviews(options: ServerOptions): Promise<WebhookServer> {
+export async function serveReviews(options: WebhookServerOptions): Promise<WebhookServer> {
   const { log } = options;
   const handle = createReviewHandler(options);
 
@@ -76,7 +76,7 @@ export async function serveReviews(options: ServerOptions): Promise<WebhookServe
         server.closeIdleConnections();
         setTimeout(() => {
           server.closeAllConnections();
-        }, ANSWER_MS).unref();
+        }, REVIEW_TIMEOUT_MS).unref();
       }),
   };
 }

@@ -5,20 +5,20 @@ import { ownNamespace } from '../../kube/own-namespace.js';
 import type { Tracing } from '../../runtime/tracing/tracing.js';
 import type { BridgeConfig } from '../config.js';
 import type { BridgeMetrics } from '../core/metrics.js';
-import { certificateFiles, ownCertificates } from './certificate-source.js';
+import { createFileCertificateSource, createSelfSignedCertificateSource } from './certificate-source.js';
 import type { CertificateSource } from './certificate-source.js';
-import type { Reach } from './configuration.js';
-import { foreignRegistration, ownRegistration } from './registration.js';
+import type { WebhookEndpoint } from './configuration.js';
+import { createCaInjectingRegistration, createManagedRegistration } from './registration.js';
 import type { RegistrationOptions } from './registration.js';
-import type { Rules } from '../core/review.js';
+import type { AdmissionRules } from '../core/review.js';
 import { startWebhook } from './webhook.js';
 import type { AdmissionWebhook } from './webhook.js';
 
 type WebhookConfig = Pick<BridgeConfig, 'namespace' | Extract<keyof BridgeConfig, `webhook-${string}`>>;
 
 /** The CA's lifetime as a multiple of the serving certificate's: about ten years by default. */
-const AUTHORITY_LIVES = 40;
-const MAX_SPREAD_MS = 5000;
+const CA_LIFETIME_FACTOR = 40;
+const MAX_CA_PROPAGATION_MS = 5000;
 
 /**
  * Starts the webhook server according to the settings.
@@ -32,7 +32,7 @@ export async function setUpWebhook(
     kube: KubeClient;
     log: Log;
     kinds: readonly KindDescriptor[];
-    rules: () => Rules;
+    rules: () => AdmissionRules;
     metrics: BridgeMetrics;
     tracing: Tracing;
     /** For an operator: the name of its certificate Secret, and its own webhook configurations. */
@@ -44,10 +44,10 @@ export async function setUpWebhook(
   if (port === undefined) return undefined;
   const { kube, log, metrics, tracing } = parts;
   const namespace = await ownNamespace(config.namespace);
-  const reach = reachOf(config, namespace);
+  const endpoint = endpointOf(config, namespace);
   const servingMs = config['webhook-certificate-life'];
   const options = {
-    reach,
+    reach: endpoint,
     kinds: parts.kinds,
     configurations: parts.configurations,
     account: memoize(() => whoAmI(kube)),
@@ -66,19 +66,19 @@ export async function setUpWebhook(
       },
     },
     certificates:
-      certificatesOf(config, reach) ??
-      ownCertificates({
+      certificatesOf(config, endpoint) ??
+      createSelfSignedCertificateSource({
         kube,
         namespace,
         secret: parts.secret,
-        hosts: hostsOf(reach),
-        lifetimes: { servingMs, authorityMs: servingMs * AUTHORITY_LIVES },
+        hosts: hostsOf(endpoint),
+        lifetimes: { servingMs, authorityMs: servingMs * CA_LIFETIME_FACTOR },
       }),
     registration: config['webhook-register']
-      ? ownRegistration(kube, options)
-      : foreignRegistration(kube, options),
+      ? createManagedRegistration(kube, options)
+      : createCaInjectingRegistration(kube, options),
     checkMs: Math.min(config['webhook-check'], servingMs / 20),
-    spreadMs: Math.min(MAX_SPREAD_MS, servingMs / 10),
+    caPropagationMs: Math.min(MAX_CA_PROPAGATION_MS, servingMs / 10),
     log,
     onCertificate: (validity) => {
       if (validity === undefined) return;
@@ -88,14 +88,14 @@ export async function setUpWebhook(
   });
 }
 
-function certificatesOf(config: WebhookConfig, reach: Reach): CertificateSource | undefined {
+function certificatesOf(config: WebhookConfig, endpoint: WebhookEndpoint): CertificateSource | undefined {
   const { 'webhook-cert': cert, 'webhook-key': key, 'webhook-ca': ca } = config;
   if (cert === undefined || key === undefined) return undefined;
-  const [host = ''] = hostsOf(reach);
-  return certificateFiles({ cert, key, ...(ca !== undefined && { ca }) }, { host });
+  const [host = ''] = hostsOf(endpoint);
+  return createFileCertificateSource({ cert, key, ...(ca !== undefined && { ca }) }, { host });
 }
 
-function reachOf(config: WebhookConfig, namespace: string): Reach {
+function endpointOf(config: WebhookConfig, namespace: string): WebhookEndpoint {
   const url = config['webhook-url'];
   if (url !== undefined) return { kind: 'url', url };
   const [name = '', port = '443'] = config['webhook-service'].split(':');
@@ -103,10 +103,10 @@ function reachOf(config: WebhookConfig, namespace: string): Reach {
 }
 
 /** Names that the API server may expect in the certificate. */
-function hostsOf(reach: Reach): string[] {
-  if (reach.kind === 'url') return [new URL(reach.url).hostname.replace(/^\[|\]$/g, '')];
-  const host = `${reach.name}.${reach.namespace}.svc`;
-  return [host, `${host}.cluster.local`, `${reach.name}.${reach.namespace}`];
+function hostsOf(endpoint: WebhookEndpoint): string[] {
+  if (endpoint.kind === 'url') return [new URL(endpoint.url).hostname.replace(/^\[|\]$/g, '')];
+  const host = `${endpoint.name}.${endpoint.namespace}.svc`;
+  return [host, `${host}.cluster.local`, `${endpoint.name}.${endpoint.namespace}`];
 }
 
 /** Resolves the bridge's user name with a SelfSubjectReview. */
@@ -123,13 +123,13 @@ async function whoAmI(kube: KubeClient): Promise<string> {
 }
 
 /** Caches the first successful result. A failure is retried on the next call. */
-function memoize<T>(ask: () => Promise<T>): () => Promise<T> {
-  let known: Promise<T> | undefined;
+function memoize<T>(load: () => Promise<T>): () => Promise<T> {
+  let cached: Promise<T> | undefined;
   return () => {
-    known ??= ask().catch((error: unknown) => {
-      known = undefined;
+    cached ??= load().catch((error: unknown) => {
+      cached = undefined;
       throw error;
     });
-    return known;
+    return cached;
   };
 }

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { createSlots } from './slots.js';
+import { createReviewSlots } from './slots.js';
 
 it('limits concurrent holders, and grants released slots in order', async () => {
-  const slots = createSlots({ atOnce: 2, waiting: 5, timeoutMs: 5000 });
+  const slots = createReviewSlots({ concurrency: 2, waiting: 5, timeoutMs: 5000 });
   const [first, second] = [await slots.take(), await slots.take()];
   const order: string[] = [];
   const third = slots.take().then((end) => {
@@ -26,7 +26,7 @@ it('limits concurrent holders, and grants released slots in order', async () => 
 });
 
 it('rejects a caller if the wait times out or the queue is full', async () => {
-  const slots = createSlots({ atOnce: 1, waiting: 1, timeoutMs: 10 });
+  const slots = createReviewSlots({ concurrency: 1, waiting: 1, timeoutMs: 10 });
   const first = await slots.take();
   const late = slots.take();
   expect(await slots.take()).toBeUndefined();

@@ -1,5 +1,5 @@
 /** A semaphore with a bounded waiting list. */
-export interface Slots {
+export interface ReviewSlots {
   /**
    * Waits for a slot.
    *
@@ -9,15 +9,19 @@ export interface Slots {
 }
 
 /** Slots are granted in FIFO order. */
-export function createSlots(options: { atOnce: number; waiting: number; timeoutMs: number }): Slots {
+export function createReviewSlots(options: {
+  concurrency: number;
+  waiting: number;
+  timeoutMs: number;
+}): ReviewSlots {
   const queue = new Set<() => void>();
-  let free = options.atOnce;
+  let free = options.concurrency;
 
-  function give(): () => void {
-    let isOver = false;
+  function createRelease(): () => void {
+    let isReleased = false;
     return () => {
-      if (isOver) return;
-      isOver = true;
+      if (isReleased) return;
+      isReleased = true;
       const [next] = queue;
       if (next === undefined) free += 1;
       else {
@@ -31,13 +35,13 @@ export function createSlots(options: { atOnce: number; waiting: number; timeoutM
     take() {
       if (free > 0) {
         free -= 1;
-        return Promise.resolve(give());
+        return Promise.resolve(createRelease());
       }
       if (queue.size >= options.waiting) return Promise.resolve(undefined);
       return new Promise((resolve) => {
         const start = (): void => {
           clearTimeout(timer);
-          resolve(give());
+          resolve(createRelease());
         };
         const timer = setTimeout(() => {
           queue.delete(start);

@@ -1,21 +1,21 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
 import type { Log } from '../core/log.js';
-import type { CertificateSource, Serving } from './certificate-source.js';
+import type { CertificateSource, ServingCertificate } from './certificate-source.js';
 import { validityOf } from './certificates.js';
 import type { Validity } from './certificates.js';
-import type { Registration } from './registration.js';
+import type { WebhookRegistration } from './registration.js';
 import { serveReviews } from './server.js';
-import type { ServerOptions, WebhookServer } from './server.js';
+import type { WebhookServerOptions, WebhookServer } from './server.js';
 
 export interface WebhookOptions {
-  server: Omit<ServerOptions, 'certificate'>;
+  server: Omit<WebhookServerOptions, 'certificate'>;
   certificates: CertificateSource;
-  registration: Registration;
+  registration: WebhookRegistration;
   /** Interval between checks of the certificates and webhook configurations. */
   checkMs: number;
   /** How long API servers get to pick up a new CA before a certificate signed by it is served. */
-  spreadMs: number;
+  caPropagationMs: number;
   log: Log;
   /** Called with the validity period of the serving certificate, or undefined if it cannot be parsed. */
   onCertificate?: (validity: Validity | undefined) => void;
@@ -38,7 +38,7 @@ export function startWebhook(options: WebhookOptions): AdmissionWebhook {
   const { certificates, registration, log } = options;
   const abort = new AbortController();
   let server: WebhookServer | undefined;
-  let served: Serving | undefined;
+  let served: ServingCertificate | undefined;
   let problem: string | undefined = 'admission webhook: starting';
 
   async function step(): Promise<void> {
@@ -50,9 +50,9 @@ export function startWebhook(options: WebhookOptions): AdmissionWebhook {
     }
     await registration.publish(wanted.caBundle);
     if (served?.cert === wanted.cert && served.key === wanted.key) return;
-    const isNewAuthority = wanted.caBundle !== undefined && wanted.caBundle !== served?.caBundle;
-    if (isNewAuthority && !isExpired(served?.cert))
-      await sleep(options.spreadMs, undefined, { signal: abort.signal });
+    const isNewCa = wanted.caBundle !== undefined && wanted.caBundle !== served?.caBundle;
+    if (isNewCa && !isExpired(served?.cert))
+      await sleep(options.caPropagationMs, undefined, { signal: abort.signal });
     server.setCertificate(wanted);
     served = wanted;
     options.onCertificate?.(validityOf(wanted.cert));

@@ -1,6 +1,6 @@
 /** Records the effects that were applied, once per idempotency key. */
 import { createHash } from 'node:crypto';
-import type { Answer } from './answer.js';
+import type { JsonResponse } from './answer.js';
 
 /** One effect, shared by all requests that carried its key. */
 export interface Effect {
@@ -38,15 +38,15 @@ export interface Change {
 /** Implements the `Idempotency-Key` guarantee. */
 export interface Ledger {
   /** Applies a change, or replays the response to the first request that carried its key. */
-  once(change: Change, make: () => Answer): Answer;
+  once(change: Change, apply: () => JsonResponse): JsonResponse;
   effects(): Effects;
 }
 
 export function createLedger(): Ledger {
-  const entries = new Map<string, { effect: Effect; fingerprint: string; answer: Answer }>();
+  const entries = new Map<string, { effect: Effect; fingerprint: string; answer: JsonResponse }>();
   let unkeyed = 0;
   return {
-    once({ key, method, path, body }, make) {
+    once({ key, method, path, body }, apply) {
       const known = key === undefined ? undefined : entries.get(key);
       const fingerprint = fingerprintOf(method, path, body);
       if (known !== undefined) {
@@ -56,17 +56,17 @@ export function createLedger(): Ledger {
         }
         return { ...known.answer, headers: { 'idempotency-replayed': 'true' } };
       }
-      const answer = make();
+      const response = apply();
       // A rejected request had no effect, so the client may correct it and resend it with the same key.
-      if (answer.status >= 300) return answer;
+      if (response.status >= 300) return response;
       if (key === undefined) {
         unkeyed += 1;
-        return answer;
+        return response;
       }
       const time = new Date().toISOString();
       const effect = { key, method, path, body, requests: 1, applied: 1, time };
-      entries.set(key, { effect, fingerprint, answer });
-      return answer;
+      entries.set(key, { effect, fingerprint, answer: response });
+      return response;
     },
     effects() {
       const effects = [...entries.values()].map(({ effect }) => effect);

@@ -12,12 +12,12 @@ import type { AddressInfo } from 'node:net';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { badRequest, ok } from './answer.js';
-import type { Answer } from './answer.js';
+import type { JsonResponse } from './answer.js';
 import { createLedger } from './ledger.js';
 import type { Effects, Ledger } from './ledger.js';
 import { createTraffic } from './traffic.js';
 import type { Traffic, TrafficState } from './traffic.js';
-import { createTroubles, milliseconds } from './trouble.js';
+import { createFaultInjector, parseMilliseconds } from './trouble.js';
 
 export type { Effect, Effects } from './ledger.js';
 export type { TrafficState } from './traffic.js';
@@ -44,7 +44,11 @@ export interface TrafficManager {
 }
 
 /** Computes the response to a request. `drop` closes the connection. Rejects if the client disconnects. */
-type Answerer = (request: IncomingMessage, url: URL, gone: AbortSignal) => Promise<Answer | 'drop'>;
+type Responder = (
+  request: IncomingMessage,
+  url: URL,
+  disconnected: AbortSignal,
+) => Promise<JsonResponse | 'drop'>;
 
 const MAX_BODY_BYTES = 64 * 1024;
 
@@ -53,7 +57,7 @@ export async function startTrafficManager(options: TrafficManagerOptions = {}): 
   const { sites = { 'site-a': 100, 'site-b': 0 }, drainMs = 1500, log = () => undefined } = options;
   const traffic = createTraffic(sites, drainMs);
   const ledger = createLedger();
-  const answer = createAnswerer(traffic, ledger);
+  const answer = createResponder(traffic, ledger);
   const server = createServer((request, response) => {
     handle(request, response, { answer, log }).catch((error: unknown) => {
       log(`${request.method} ${request.url}: ${String(error)}`);
@@ -74,10 +78,10 @@ export async function startTrafficManager(options: TrafficManagerOptions = {}): 
   };
 }
 
-function createAnswerer(traffic: Traffic, ledger: Ledger): Answerer {
-  const troubleOf = createTroubles();
+function createResponder(traffic: Traffic, ledger: Ledger): Responder {
+  const getFaults = createFaultInjector();
 
-  function read(path: string): Answer {
+  function read(path: string): JsonResponse {
     switch (path) {
       case '/healthz':
         return ok({ ok: true });
@@ -91,7 +95,11 @@ function createAnswerer(traffic: Traffic, ledger: Ledger): Answerer {
   }
 
   /** Returns the function that executes a request, or an error response if the request is invalid. */
-  function workOf(request: IncomingMessage, path: string, text: string): (() => Answer) | Answer {
+  function parseRequest(
+    request: IncomingMessage,
+    path: string,
+    text: string,
+  ): (() => JsonResponse) | JsonResponse {
     const { method = 'GET' } = request;
     if (method === 'GET' || method === 'HEAD') return () => read(path);
     if (method !== 'PUT' && method !== 'POST') {
@@ -103,34 +111,34 @@ function createAnswerer(traffic: Traffic, ledger: Ledger): Answerer {
     return () => ledger.once(change, () => traffic.write(path, body));
   }
 
-  return async (request, url, gone) => {
+  return async (request, url, disconnected) => {
     const text = await readBody(request);
     if (text === undefined)
       return { status: 413, body: { error: `the body must not exceed ${MAX_BODY_BYTES} bytes` } };
-    const trouble = troubleOf(request.method ?? 'GET', url);
-    await trouble.delay(gone);
-    if (trouble.before !== undefined) return trouble.before;
-    const work = workOf(request, url.pathname, text);
+    const faults = getFaults(request.method ?? 'GET', url);
+    await faults.delay(disconnected);
+    if (faults.before !== undefined) return faults.before;
+    const work = parseRequest(request, url.pathname, text);
     if (typeof work !== 'function') return work;
     const answer = work();
-    await trouble.hold(gone);
-    return trouble.after ?? answer;
+    await faults.hold(disconnected);
+    return faults.after ?? answer;
   };
 }
 
 async function handle(
   request: IncomingMessage,
   response: ServerResponse,
-  { answer, log }: { answer: Answerer; log: (line: string) => void },
+  { answer, log }: { answer: Responder; log: (line: string) => void },
 ): Promise<void> {
   const url = new URL(request.url ?? '/', 'http://127.0.0.1');
-  const gone = new AbortController();
-  response.once('close', () => gone.abort());
+  const disconnected = new AbortController();
+  response.once('close', () => disconnected.abort());
   const key = keyOf(request);
   const line = (outcome: string): void =>
     log(`${request.method} ${url.pathname}${url.search} ${outcome}${key === undefined ? '' : ` key=${key}`}`);
   try {
-    const result = await answer(request, url, gone.signal);
+    const result = await answer(request, url, disconnected.signal);
     if (result === 'drop') {
       line('dropped');
       request.socket.destroy();
@@ -140,7 +148,7 @@ async function handle(
     response.writeHead(result.status, { 'content-type': 'application/json', ...result.headers });
     response.end(`${JSON.stringify(result.body)}\n`);
   } catch (error) {
-    if (gone.signal.aborted) return line('client disconnected');
+    if (disconnected.signal.aborted) return line('client disconnected');
     throw error;
   }
 }
@@ -185,7 +193,7 @@ if (process.argv[1] !== undefined && import.meta.url === pathToFileURL(realpathS
   });
   const manager = await startTrafficManager({
     port: Number(values.port),
-    drainMs: milliseconds(values.drain),
+    drainMs: parseMilliseconds(values.drain),
     log: (line) => console.log(`${new Date().toISOString()} ${line}`),
   });
   console.log(`traffic manager on ${manager.url} (GET /state, GET /effects)`);

@@ -1,6 +1,6 @@
 /** The traffic model: site weights, session draining and the maintenance switch. */
 import { badRequest, notFound, ok } from './answer.js';
-import type { Answer } from './answer.js';
+import type { JsonResponse } from './answer.js';
 
 export interface TrafficState {
   sites: Record<string, { weight: number; sessions: number }>;
@@ -10,9 +10,9 @@ export interface TrafficState {
 export interface Traffic {
   state(): TrafficState;
   /** Handles a GET of a site or of its drain status. */
-  read(path: string): Answer;
+  read(path: string): JsonResponse;
   /** Changes a weight or the maintenance switch. A status of 300 or above means that nothing changed. */
-  write(path: string, body: unknown): Answer;
+  write(path: string, body: unknown): JsonResponse;
 }
 
 interface Site {
@@ -42,13 +42,13 @@ export function createTraffic(weights: Record<string, number>, drainMs: number):
     return drainMs === 0 ? 0 : Math.ceil((left / drainMs) * DRAINING_SESSIONS);
   };
 
-  function setMaintenance(enabled: unknown): Answer {
+  function setMaintenance(enabled: unknown): JsonResponse {
     if (typeof enabled !== 'boolean') return badRequest('"enabled" must be true or false');
     maintenance = enabled;
     return ok({ maintenance });
   }
 
-  function setWeight(name: string, site: Site, weight: unknown): Answer {
+  function setWeight(name: string, site: Site, weight: unknown): JsonResponse {
     if (typeof weight !== 'number' || !Number.isInteger(weight) || weight < 0 || weight > 100) {
       return badRequest('"weight" must be a whole number from 0 to 100');
     }

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import type { TypedObject } from '../../kube/object.js';
-import { names, simulatorAnnotations } from './labels.js';
-import type { Rendering } from './render.js';
-import { resources, type Base, type ManagedCluster, type Subscription } from './world.js';
+import { clusternetNames, simulatorAnnotations } from './labels.js';
+import type { DescriptionRendering } from './render.js';
+import { clusternetResources, type Base, type ManagedCluster, type Subscription } from './world.js';
 
 const controller = 'clusternet-controller-manager';
 /** The longest Subscription name that its Bases still carry as a label. */
-const maxLabelledName = 57;
+const maxLabeledName = 57;
 
 /**
  * Builds the Bases for a cluster that a Subscription has just been bound to: one, or two if the cluster's annotation
@@ -17,20 +17,20 @@ export function newBases(subscription: Subscription, cluster: ManagedCluster): T
   const { namespace = '', annotations } = cluster.metadata;
   const isTwice = annotations?.[simulatorAnnotations.twoBases] !== undefined;
   return (isTwice ? ['one', 'two'] : ['one']).map((turn) => ({
-    apiVersion: resources.bases.group,
+    apiVersion: clusternetResources.bases.group,
     kind: 'Base',
     metadata: {
-      name: `${name}-${digest([uid, namespace, generation, turn]).slice(0, 5)}`,
+      name: `${name}-${jsonDigest([uid, namespace, generation, turn]).slice(0, 5)}`,
       namespace,
-      finalizers: [names.finalizer],
+      finalizers: [clusternetNames.finalizer],
       labels: {
         ...originLabels('Subscription', subscription),
-        ...(name.length <= maxLabelledName && {
-          [names.config.name]: name,
-          [names.subscription.name]: name,
+        ...(name.length <= maxLabeledName && {
+          [clusternetNames.config.name]: name,
+          [clusternetNames.subscription.name]: name,
         }),
-        [names.subscription.namespace]: subscription.metadata.namespace ?? '',
-        [names.subscription.uid]: uid,
+        [clusternetNames.subscription.namespace]: subscription.metadata.namespace ?? '',
+        [clusternetNames.subscription.uid]: uid,
         ...clusterLabels(cluster),
       },
     },
@@ -48,26 +48,30 @@ export function currentBase(bases: readonly Base[]): Base | undefined {
 export function newDescription(
   base: Base,
   cluster: ManagedCluster,
-  { name, renderedFrom, spec }: { name: string; renderedFrom: string; spec: Omit<Rendering, 'renderedFrom'> },
+  {
+    name,
+    renderedFrom,
+    spec,
+  }: { name: string; renderedFrom: string; spec: Omit<DescriptionRendering, 'renderedFrom'> },
 ): TypedObject {
   const { uid = '', labels } = base.metadata;
   return {
-    apiVersion: resources.descriptions.group,
+    apiVersion: clusternetResources.descriptions.group,
     kind: 'Description',
     metadata: {
       name,
       namespace: base.metadata.namespace,
-      finalizers: [names.finalizer],
+      finalizers: [clusternetNames.finalizer],
       annotations: { [simulatorAnnotations.renderedFrom]: renderedFrom },
       labels: {
         ...originLabels('Base', base),
-        [names.subscription.namespace]: labels?.[names.subscription.namespace] ?? '',
-        [names.subscription.uid]: labels?.[names.subscription.uid] ?? '',
+        [clusternetNames.subscription.namespace]: labels?.[clusternetNames.subscription.namespace] ?? '',
+        [clusternetNames.subscription.uid]: labels?.[clusternetNames.subscription.uid] ?? '',
         ...clusterLabels(cluster),
       },
       ownerReferences: [
         {
-          apiVersion: resources.bases.group,
+          apiVersion: clusternetResources.bases.group,
           kind: 'Base',
           name: base.metadata.name,
           uid,
@@ -82,17 +86,17 @@ export function newDescription(
 
 function originLabels(kind: string, { metadata }: TypedObject): Record<string, string> {
   return {
-    [names.createdBy]: controller,
-    [names.config.kind]: kind,
-    [names.config.namespace]: metadata.namespace ?? '',
-    [names.config.uid]: metadata.uid ?? '',
+    [clusternetNames.createdBy]: controller,
+    [clusternetNames.config.kind]: kind,
+    [clusternetNames.config.namespace]: metadata.namespace ?? '',
+    [clusternetNames.config.uid]: metadata.uid ?? '',
   };
 }
 
 function clusterLabels({ metadata, spec }: ManagedCluster): Record<string, string> {
-  return { [names.cluster.id]: spec.clusterId, [names.cluster.name]: metadata.name };
+  return { [clusternetNames.cluster.id]: spec.clusterId, [clusternetNames.cluster.name]: metadata.name };
 }
 
-export function digest(value: unknown): string {
+export function jsonDigest(value: unknown): string {
   return createHash('sha256').update(JSON.stringify(value)).digest('hex');
 }

@@ -1,7 +1,7 @@
 import { Agent } from 'undici';
 import { createEndpointClient, type KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
-import { names } from './labels.js';
+import { clusternetNames } from './labels.js';
 
 /** Clients for real child clusters. */
 export interface ChildClusters {
@@ -21,7 +21,7 @@ export function createChildClusters(parent: KubeClient): ChildClusters {
   const known = new Map<string, KubeClient>();
   return {
     async open(namespace) {
-      const key = { apiVersion: 'v1', kind: 'Secret', namespace, name: names.deployerSecret };
+      const key = { apiVersion: 'v1', kind: 'Secret', namespace, name: clusternetNames.deployerSecret };
       const secret = await parent.get<KubeObject & { data?: Record<string, string> }>(key);
       if (secret === undefined) return undefined;
       const read = (field: string): string => Buffer.from(secret.data?.[field] ?? '', 'base64').toString();

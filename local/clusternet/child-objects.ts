@@ -3,11 +3,11 @@ import { errorMessage } from '../../api/core/errors.js';
 import { keyOf, type KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, KubeError } from '../../kube/error.js';
 import type { TypedObject } from '../../kube/object.js';
-import { fieldManager } from './field-manager.js';
-import { names } from './labels.js';
+import { simulatorFieldManager } from './field-manager.js';
+import { clusternetNames } from './labels.js';
 
 /** Identifies an object within a Description. */
-export const identityOf = ({ kind, metadata }: TypedObject): string =>
+export const childObjectId = ({ kind, metadata }: TypedObject): string =>
   `${kind}/${metadata.namespace ?? ''}/${metadata.name}`;
 
 /**
@@ -16,17 +16,17 @@ export const identityOf = ({ kind, metadata }: TypedObject): string =>
  * @param owner the Description that contains the object, as `namespace.name`
  * @returns the error message, if it failed
  */
-export async function applyObject(
+export async function applyChildObject(
   child: KubeClient,
   object: TypedObject,
   owner: string,
 ): Promise<string | undefined> {
   try {
-    const placed = await place(child, object);
+    const placed = await withDefaultNamespace(child, object);
     if (placed === undefined) {
       return `no matches for kind "${object.kind}" in version "${object.apiVersion}"`;
     }
-    await createOrChange(child, placed, owner);
+    await createOrPatch(child, placed, owner);
     return undefined;
   } catch (error) {
     return errorMessage(error);
@@ -34,16 +34,19 @@ export async function applyObject(
 }
 
 /** Deletes an object. It is not an error if the object does not exist or its kind is not served. */
-export async function removeObject(child: KubeClient, object: TypedObject): Promise<void> {
-  const placed = await place(child, object);
+export async function removeChildObject(child: KubeClient, object: TypedObject): Promise<void> {
+  const placed = await withDefaultNamespace(child, object);
   if (placed !== undefined) await child.delete(keyOf(placed), { propagationPolicy: 'Background' });
 }
 
 /** Defaults the namespace of a namespaced object. Returns undefined if the cluster does not serve its kind. */
-async function place(child: KubeClient, object: TypedObject): Promise<TypedObject | undefined> {
+async function withDefaultNamespace(
+  child: KubeClient,
+  object: TypedObject,
+): Promise<TypedObject | undefined> {
   try {
     // The CRD may have just been installed.
-    const { namespaced } = await child.resolve(object.apiVersion, object.kind, { anew: true });
+    const { namespaced } = await child.resolve(object.apiVersion, object.kind, { refresh: true });
     if (!namespaced) return object;
     const { namespace = 'default' } = object.metadata;
     return { ...object, metadata: { ...object.metadata, namespace } };
@@ -53,27 +56,27 @@ async function place(child: KubeClient, object: TypedObject): Promise<TypedObjec
   }
 }
 
-async function createOrChange(child: KubeClient, object: TypedObject, owner: string): Promise<void> {
+async function createOrPatch(child: KubeClient, object: TypedObject, owner: string): Promise<void> {
   const owned: TypedObject = {
     ...object,
     metadata: {
       ...object.metadata,
-      annotations: { ...object.metadata.annotations, [names.ownedBy]: owner },
+      annotations: { ...object.metadata.annotations, [clusternetNames.ownedBy]: owner },
     },
   };
-  const annotations = { ...owned.metadata.annotations, [names.lastApplied]: JSON.stringify(owned) };
+  const annotations = { ...owned.metadata.annotations, [clusternetNames.lastApplied]: JSON.stringify(owned) };
   const body: TypedObject = { ...owned, metadata: { ...owned.metadata, annotations } };
   try {
-    await child.create(body, { fieldManager });
+    await child.create(body, { fieldManager: simulatorFieldManager });
     return;
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
   }
   const current = await child.get<TypedObject>(keyOf(object));
-  const last = current?.metadata.annotations?.[names.lastApplied];
-  const gone = last === undefined ? {} : removedSince(JSON.parse(last) as Tree, owned);
+  const last = current?.metadata.annotations?.[clusternetNames.lastApplied];
+  const removed = last === undefined ? {} : removedSince(JSON.parse(last) as Tree, owned);
   const kind = isBuiltIn(object.apiVersion) ? 'strategic' : 'merge';
-  await child.patch(keyOf(object), merged(gone, body), { kind, fieldManager });
+  await child.patch(keyOf(object), merged(removed, body), { kind, fieldManager: simulatorFieldManager });
 }
 
 interface Tree {
@@ -85,16 +88,16 @@ const isTree = (value: unknown): value is Tree =>
 
 /** Builds a patch that sets every removed field to null. */
 function removedSince(before: Tree, now: Tree): Tree {
-  const gone: Tree = {};
+  const removed: Tree = {};
   for (const [key, value] of Object.entries(before)) {
     const present = now[key];
-    if (present === undefined) gone[key] = null;
+    if (present === undefined) removed[key] = null;
     else if (isTree(value) && isTree(present)) {
       const inner = removedSince(value, present);
-      if (Object.keys(inner).length > 0) gone[key] = inner;
+      if (Object.keys(inner).length > 0) removed[key] = inner;
     }
   }
-  return gone;
+  return removed;
 }
 
 function merged(a: Tree, b: Tree): Tree {

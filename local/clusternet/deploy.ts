@@ -2,10 +2,10 @@ import { keyOf, type KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { TypedObject } from '../../kube/object.js';
 import { createChildClusters } from './child-clusters.js';
-import { applyObject, identityOf, removeObject } from './child-objects.js';
-import { fieldManager } from './field-manager.js';
-import { names } from './labels.js';
-import { lagOf } from './reconcile.js';
+import { applyChildObject, childObjectId, removeChildObject } from './child-objects.js';
+import { simulatorFieldManager } from './field-manager.js';
+import { clusternetNames } from './labels.js';
+import { clusterLagMs } from './reconcile.js';
 import type { Description, ManagedCluster } from './world.js';
 
 export interface DeployResult {
@@ -40,23 +40,23 @@ export function createDeployer(options: {
 }): Deployer {
   const { kube, log, now } = options;
   const children = createChildClusters(kube);
-  const timetable = createTimetable(now);
+  const schedule = createDeploySchedule(now);
   const handled = new Map<string, number>();
   /** The objects deployed last, by Description UID. */
   const deployed = new Map<string, TypedObject[]>();
 
   /** Removes the objects that a Description no longer contains, then applies the rest. Returns the errors. */
-  async function bring(child: KubeClient, description: Description): Promise<string[]> {
+  async function syncObjects(child: KubeClient, description: Description): Promise<string[]> {
     const { uid = '', name, namespace = '' } = description.metadata;
     const objects = objectsOf(description);
-    const keep = new Set(objects.map(identityOf));
+    const keep = new Set(objects.map(childObjectId));
     for (const former of deployed.get(uid) ?? []) {
-      if (!keep.has(identityOf(former))) await removeObject(child, former);
+      if (!keep.has(childObjectId(former))) await removeChildObject(child, former);
     }
     deployed.set(uid, objects);
     const problems: string[] = [];
     for (const object of objects) {
-      const problem = await applyObject(child, object, `${namespace}.${name}`);
+      const problem = await applyChildObject(child, object, `${namespace}.${name}`);
       if (problem !== undefined) problems.push(problem);
     }
     return problems;
@@ -72,23 +72,23 @@ export function createDeployer(options: {
     async deploy(description, cluster) {
       const { uid = '', generation = 0, name, namespace = '' } = description.metadata;
       const change = `${uid}/${generation}`;
-      if (!timetable.isDue(change, lagOf(cluster))) return later;
+      if (!schedule.isDue(change, clusterLagMs(cluster))) return later;
       const child = await children.open(namespace);
       if (child === undefined) {
         // Emit one Event and do not retry until the Description changes, which is how the real deployer behaves.
         handled.set(uid, generation);
-        const text = `secret "${names.deployerSecret}" not found`;
+        const text = `secret "${clusternetNames.deployerSecret}" not found`;
         return { later: false, warnings: [{ reason: 'FailedSynced', message: text }] };
       }
-      const problems = await bring(child, description);
+      const problems = await syncObjects(child, description);
       log(`deploy ${namespace}/${name}: ${problems.join('; ') || 'applied'}`);
       if (problems.length > 0) {
         await setStatus(description, 'Failure', problems.join('; '));
-        timetable.failed(change);
+        schedule.failed(change);
         return later;
       }
       handled.set(uid, generation);
-      timetable.done(change);
+      schedule.done(change);
       await setStatus(description, 'Success', '');
       return done;
     },
@@ -96,12 +96,15 @@ export function createDeployer(options: {
       const { uid = '', name, namespace = '', finalizers = [], resourceVersion } = description.metadata;
       const child = await children.open(namespace);
       if (child === undefined) return later;
-      for (const object of objectsOf(description)) await removeObject(child, object);
+      for (const object of objectsOf(description)) await removeChildObject(child, object);
       log(`undeploy ${namespace}/${name}`);
       handled.delete(uid);
       deployed.delete(uid);
       await patchDescription(kube, description, {
-        metadata: { finalizers: finalizers.filter((one) => one !== names.finalizer), resourceVersion },
+        metadata: {
+          finalizers: finalizers.filter((one) => one !== clusternetNames.finalizer),
+          resourceVersion,
+        },
       });
       return done;
     },
@@ -110,14 +113,14 @@ export function createDeployer(options: {
 }
 
 /** Tracks when each change of a Description is due. */
-interface Timetable {
+interface DeploySchedule {
   /** @param lagMs the delay from when a change is first seen until it is due */
   isDue(change: string, lagMs: number): boolean;
   failed(change: string): void;
   done(change: string): void;
 }
 
-function createTimetable(now: () => Date): Timetable {
+function createDeploySchedule(now: () => Date): DeploySchedule {
   const due = new Map<string, number>();
   const failures = new Map<string, number>();
   return {
@@ -147,7 +150,7 @@ async function patchDescription(
   try {
     await kube.patch(keyOf(description), body, {
       kind: 'merge',
-      fieldManager,
+      fieldManager: simulatorFieldManager,
       ...(subresource && { subresource }),
     });
   } catch (error) {

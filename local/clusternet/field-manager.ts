@@ -1,4 +1,4 @@
 /**
  * The field manager of all the simulator's writes. It differs from Drover's own field managers, which tests check for.
  */
-export const fieldManager = 'clusternet-simulator';
+export const simulatorFieldManager = 'clusternet-simulator';

@@ -11,12 +11,12 @@ export interface PatchOperation {
 }
 
 /** Applies an RFC 7386 merge patch: null removes a key, and lists are replaced as a whole. */
-export function mergePatch(target: Json | undefined, patch: Json): Json {
+export function applyClusternetMergePatch(target: Json | undefined, patch: Json): Json {
   if (!isObject(patch)) return patch;
   const result: { [key: string]: Json } = isObject(target) ? { ...target } : {};
   for (const [key, value] of Object.entries(patch)) {
     if (value === null) delete result[key];
-    else result[key] = mergePatch(result[key], value);
+    else result[key] = applyClusternetMergePatch(result[key], value);
   }
   return result;
 }
@@ -28,7 +28,7 @@ export function mergePatch(target: Json | undefined, patch: Json): Json {
  *
  * @throws Error for an unknown operation, a failed `test` or a list index that is out of range.
  */
-export function jsonPatch(document: Json, operations: PatchOperation[]): Json {
+export function applyClusternetJsonPatch(document: Json, operations: PatchOperation[]): Json {
   const holder: { root: Json } = { root: structuredClone(document) };
   for (const operation of operations) {
     if (!applyOperation(holder, operation)) return document;
@@ -37,7 +37,7 @@ export function jsonPatch(document: Json, operations: PatchOperation[]): Json {
 }
 
 /** Returns the value at a JSON pointer, or undefined if there is none. */
-export function readPath(document: Json, path: string): Json | undefined {
+export function readJsonPointer(document: Json, path: string): Json | undefined {
   return read({ root: document }, path);
 }
 
@@ -98,7 +98,7 @@ function write(holder: { root: Json }, path: string, value: Json, how: 'add' | '
   const parent = descend(holder, names);
   if (Array.isArray(parent)) {
     if (how === 'add') {
-      parent.splice(last === '-' ? parent.length : placeIn(parent, last, path, parent.length), 0, value);
+      parent.splice(last === '-' ? parent.length : parseIndex(parent, last, path, parent.length), 0, value);
       return true;
     }
     if (!/^\d+$/.test(last) || Number(last) >= parent.length) return false;
@@ -115,7 +115,7 @@ function remove(holder: { root: Json }, path: string): boolean {
   const last = names.pop()!;
   const parent = descend(holder, names);
   if (Array.isArray(parent)) {
-    parent.splice(placeIn(parent, last, path, parent.length - 1), 1);
+    parent.splice(parseIndex(parent, last, path, parent.length - 1), 1);
     return true;
   }
   if (!isObject(parent) || !Object.hasOwn(parent, last)) return false;
@@ -123,7 +123,7 @@ function remove(holder: { root: Json }, path: string): boolean {
   return true;
 }
 
-function placeIn(list: Json[], name: string, path: string, limit: number): number {
+function parseIndex(list: Json[], name: string, path: string, limit: number): number {
   if (/^\d+$/.test(name) && Number(name) <= limit) return Number(name);
   throw new Error(`JSON patch path ${path}: index ${name} is out of range for a list of ${list.length}`);
 }

@@ -2,7 +2,7 @@
  * Clusternet's own label, annotation and finalizer names, so that code that reads them also works with the real
  * Clusternet.
  */
-export const names = {
+export const clusternetNames = {
   finalizer: 'apps.clusternet.io/finalizer',
   feedProtection: 'apps.clusternet.io/feed-protection',
   subscription: {

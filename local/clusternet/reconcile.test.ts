@@ -1,21 +1,21 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { TypedObject } from '../../kube/object.js';
-import { mergePatch, type Json } from './json-patch.js';
-import { names, simulatorAnnotations } from './labels.js';
-import { reconcile } from './reconcile.js';
+import { applyClusternetMergePatch, type Json } from './json-patch.js';
+import { clusternetNames, simulatorAnnotations } from './labels.js';
+import { reconcileClusternet } from './reconcile.js';
 import { manifestNamespace } from './sites.js';
 import {
-  resources,
+  clusternetResources,
   type Description,
   type Feed,
   type ManagedCluster,
-  type Resource,
-  type World,
+  type ClusternetResource,
+  type ClusternetSnapshot,
 } from './world.js';
 
 /** A fake API server that stores objects, applies writes, and removes deleted objects that have no finalizers. */
 class Store {
-  readonly objects = new Map<Resource, TypedObject[]>();
+  readonly objects = new Map<ClusternetResource, TypedObject[]>();
   readonly warnings: string[] = [];
   /** The Description generations, by UID, that the deployer for real child clusters has handled. */
   readonly handled = new Map<string, number>();
@@ -23,10 +23,10 @@ class Store {
   #uid = 0;
 
   add(
-    resource: Resource,
+    resource: ClusternetResource,
     object: { metadata: TypedObject['metadata']; [field: string]: unknown },
   ): TypedObject {
-    const { group, kind } = resources[resource];
+    const { group, kind } = clusternetResources[resource];
     const full: TypedObject = {
       ...structuredClone(object),
       apiVersion: group,
@@ -37,29 +37,29 @@ class Store {
     return full;
   }
 
-  all(resource: Resource): TypedObject[] {
+  all(resource: ClusternetResource): TypedObject[] {
     return this.objects.get(resource) ?? [];
   }
 
-  find(resource: Resource, name: string, namespace?: string): TypedObject | undefined {
+  find(resource: ClusternetResource, name: string, namespace?: string): TypedObject | undefined {
     return this.all(resource).find((o) => o.metadata.name === name && o.metadata.namespace === namespace);
   }
 
-  patch(resource: Resource, name: string, namespace: string | undefined, body: object): void {
+  patch(resource: ClusternetResource, name: string, namespace: string | undefined, body: object): void {
     const changed = this.all(resource).map((o) =>
       o.metadata.name === name && o.metadata.namespace === namespace
-        ? (mergePatch(o as unknown as Json, body as Json) as unknown as TypedObject)
+        ? (applyClusternetMergePatch(o as unknown as Json, body as Json) as unknown as TypedObject)
         : o,
     );
     this.objects.set(resource, changed);
     this.#collect(resource);
   }
 
-  delete(resource: Resource, name: string, namespace?: string): void {
+  delete(resource: ClusternetResource, name: string, namespace?: string): void {
     this.patch(resource, name, namespace, { metadata: { deletionTimestamp: '2026-01-01T00:00:01Z' } });
   }
 
-  #collect(resource: Resource): void {
+  #collect(resource: ClusternetResource): void {
     const gone = (o: TypedObject): boolean =>
       o.metadata.deletionTimestamp !== undefined && (o.metadata.finalizers ?? []).length === 0;
     this.objects.set(
@@ -68,15 +68,15 @@ class Store {
     );
   }
 
-  world(): World {
-    const all = (Object.keys(resources) as Resource[]).map((r) => [r, this.all(r)]);
-    return { ...Object.fromEntries(all), handled: this.handled } as World;
+  world(): ClusternetSnapshot {
+    const all = (Object.keys(clusternetResources) as ClusternetResource[]).map((r) => [r, this.all(r)]);
+    return { ...Object.fromEntries(all), handled: this.handled } as ClusternetSnapshot;
   }
 
   /** Reconciles until there are no more writes. Throws if that takes more than 30 passes. */
   settle(): void {
     for (let pass = 0; pass < 30; pass++) {
-      const writes = reconcile(this.world(), this.now);
+      const writes = reconcileClusternet(this.world(), this.now);
       for (const write of writes) {
         if (write.op === 'create') this.add(write.resource, write.object);
         else if (write.op === 'patch') this.patch(write.resource, write.name, write.namespace, write.body);
@@ -106,11 +106,11 @@ function manifest(mode = 'standby'): TypedObject {
       name: 'configmaps.shop.settings',
       namespace: manifestNamespace,
       labels: {
-        [names.config.group]: '',
-        [names.config.version]: 'v1',
-        [names.config.kind]: 'ConfigMap',
-        [names.config.name]: 'settings',
-        [names.config.namespace]: 'shop',
+        [clusternetNames.config.group]: '',
+        [clusternetNames.config.version]: 'v1',
+        [clusternetNames.config.kind]: 'ConfigMap',
+        [clusternetNames.config.name]: 'settings',
+        [clusternetNames.config.namespace]: 'shop',
       },
     },
     template: {
@@ -220,7 +220,7 @@ describe('a Subscription', () => {
     expect(bound()).toEqual(['clusternet-site-a/site-a']);
     expect(data('a')).toEqual({ mode: 'standby', replicas: '1' });
     expect(description('a')?.status?.phase).toBe('Success');
-    expect(description('a')?.metadata.labels?.[names.subscription.uid]).toBe(
+    expect(description('a')?.metadata.labels?.[clusternetNames.subscription.uid]).toBe(
       store.find('subscriptions', 'shop', 'default')?.metadata.uid,
     );
     expect(data('b')).toBeUndefined();
@@ -278,23 +278,26 @@ describe('a Subscription', () => {
     expect(own.labels).toEqual({ [own.uid!]: 'Subscription' });
     expect(base.name).toMatch(/^shop-[0-9a-f]{5}$/);
     expect(base.labels).toMatchObject({
-      [names.config.kind]: 'Subscription',
-      [names.config.name]: 'shop',
-      [names.config.uid]: own.uid,
-      [names.subscription.name]: 'shop',
-      [names.subscription.uid]: own.uid,
-      [names.cluster.id]: 'a',
-      [names.cluster.name]: 'site-a',
+      [clusternetNames.config.kind]: 'Subscription',
+      [clusternetNames.config.name]: 'shop',
+      [clusternetNames.config.uid]: own.uid,
+      [clusternetNames.subscription.name]: 'shop',
+      [clusternetNames.subscription.uid]: own.uid,
+      [clusternetNames.cluster.id]: 'a',
+      [clusternetNames.cluster.name]: 'site-a',
       [base.uid!]: 'Base',
     });
     const { metadata } = description('a')!;
     expect(metadata.name).toBe(`${base.name}-generic`);
-    expect(metadata.labels).toMatchObject({ [names.config.kind]: 'Base', [names.config.uid]: base.uid });
+    expect(metadata.labels).toMatchObject({
+      [clusternetNames.config.kind]: 'Base',
+      [clusternetNames.config.uid]: base.uid,
+    });
     expect(metadata.ownerReferences).toEqual([
       expect.objectContaining({ kind: 'Base', uid: base.uid, controller: true }),
     ]);
     expect(store.all('manifests')[0]?.metadata).toMatchObject({
-      finalizers: [names.finalizer, names.feedProtection],
+      finalizers: [clusternetNames.finalizer, clusternetNames.feedProtection],
       labels: { [own.uid!]: 'Subscription', [base.uid!]: 'Base' },
     });
     store.delete('subscriptions', 'shop', 'default');
@@ -500,8 +503,8 @@ describe('a Localization', () => {
 describe('a cluster with a real API server', () => {
   const annotate = (annotations: Record<string, string>): void =>
     store.patch('managedclusters', 'site-a', 'clusternet-site-a', { metadata: { annotations } });
-  const asked = (): string[] =>
-    reconcile(store.world(), store.now).flatMap((write) =>
+  const pendingDeployments = (): string[] =>
+    reconcileClusternet(store.world(), store.now).flatMap((write) =>
       write.op === 'deploy' || write.op === 'undeploy'
         ? [`${write.op} ${write.description.metadata.name}`]
         : [],
@@ -515,22 +518,22 @@ describe('a cluster with a real API server', () => {
 
   it('gets one deployment per change, and its status is not updated before then', () => {
     const name = description('a')!.metadata.name;
-    expect(asked()).toEqual([`deploy ${name}`]);
+    expect(pendingDeployments()).toEqual([`deploy ${name}`]);
     expect(description('a')?.status).toBeUndefined();
     const { uid = '', generation = 0 } = description('a')?.metadata ?? {};
     store.handled.set(uid, generation);
-    expect(asked()).toEqual([]);
+    expect(pendingDeployments()).toEqual([]);
     store.handled.set(uid, generation - 1);
-    expect(asked()).toEqual([`deploy ${name}`]);
+    expect(pendingDeployments()).toEqual([`deploy ${name}`]);
   });
 
   it('has the objects of a deleted Description removed after its lag', () => {
     annotate({ [simulatorAnnotations.lag]: '3' });
     const name = description('a')!.metadata.name;
     store.delete('descriptions', name, 'clusternet-site-a');
-    expect(asked()).toEqual([]);
+    expect(pendingDeployments()).toEqual([]);
     store.now = new Date('2026-01-01T00:00:04Z');
-    expect(asked()).toEqual([`undeploy ${name}`]);
+    expect(pendingDeployments()).toEqual([`undeploy ${name}`]);
   });
 
   it('keeps its objects when a Description is deleted while it is unreachable', () => {
@@ -539,7 +542,7 @@ describe('a cluster with a real API server', () => {
     store.delete('subscriptions', 'shop', 'default');
     store.settle();
     expect(description('a')).toBeUndefined();
-    expect(asked()).toEqual([]);
+    expect(pendingDeployments()).toEqual([]);
   });
 });
 

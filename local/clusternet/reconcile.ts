@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { TypedObject } from '../../kube/object.js';
-import { currentBase, digest, newBases, newDescription } from './bases.js';
-import { names, simulatorAnnotations } from './labels.js';
-import { feedSource, isApplyNow, render, type RenderResult } from './render.js';
-import { selects } from './selector.js';
+import { currentBase, jsonDigest, newBases, newDescription } from './bases.js';
+import { clusternetNames, simulatorAnnotations } from './labels.js';
+import { findFeedSource, isApplyNow, renderDescription, type RenderResult } from './render.js';
+import { matchesClusterSelector } from './selector.js';
 import { manifestNamespace } from './sites.js';
 import type {
   Base,
@@ -11,10 +11,10 @@ import type {
   FeedSource,
   ManagedCluster,
   Override,
-  Resource,
+  ClusternetResource,
   Subscription,
-  World,
-  Write,
+  ClusternetSnapshot,
+  SimulatorWrite,
 } from './world.js';
 
 const heartbeatSeconds = 30;
@@ -25,7 +25,7 @@ const unschedulable = 'clusters.clusternet.io/unschedulable';
  * Descriptions with overrides applied, and cascading deletion. The simulator performs these writes and calls this
  * function again until there are none, so it can start from any state.
  */
-export function reconcile(world: World, now: Date): Write[] {
+export function reconcileClusternet(world: ClusternetSnapshot, now: Date): SimulatorWrite[] {
   return [
     ...world.managedclusters.flatMap((cluster) => reconcileCluster(cluster, now)),
     ...reconcileFeeds(world),
@@ -45,10 +45,12 @@ export function reconcile(world: World, now: Date): Write[] {
  * The real scheduler unbinds a cluster as soon as it is not Ready, unless the Subscription tolerates its taint, and
  * binds it again when it recovers.
  */
-export function bindings(world: World, subscription: Subscription): string[] {
+export function listBoundClusters(world: ClusternetSnapshot, subscription: Subscription): string[] {
   const affinities = (subscription.spec.subscribers ?? []).map((s) => s.clusterAffinity ?? {});
   return world.managedclusters
-    .filter((cluster) => affinities.some((affinity) => selects(affinity, cluster.metadata.labels)))
+    .filter((cluster) =>
+      affinities.some((affinity) => matchesClusterSelector(affinity, cluster.metadata.labels)),
+    )
     .filter((cluster) => isReady(cluster) || tolerates(subscription))
     .map(key)
     .sort();
@@ -61,10 +63,10 @@ function tolerates({ spec }: Subscription): boolean {
   );
 }
 
-function reconcileCluster(cluster: ManagedCluster, now: Date): Write[] {
+function reconcileCluster(cluster: ManagedCluster, now: Date): SimulatorWrite[] {
   if (isDeleting(cluster)) return [];
   const reachable = cluster.metadata.annotations?.[simulatorAnnotations.notReady] === undefined;
-  const writes: Write[] = [];
+  const writes: SimulatorWrite[] = [];
   const tainted = (cluster.spec.taints ?? []).some((taint) => taint.key === unschedulable);
   if (tainted === reachable) {
     const taints = reachable
@@ -109,39 +111,41 @@ function reconcileCluster(cluster: ManagedCluster, now: Date): Write[] {
  * Maintains the finalizers that protect a feed while a Subscription uses it, and the labels that identify the feed's
  * users.
  */
-function reconcileFeeds(world: World): Write[] {
+function reconcileFeeds(world: ClusternetSnapshot): SimulatorWrite[] {
   const users = new Map<string | undefined, Record<string, string>>();
   const use = (feeds: Subscription['spec']['feeds'], user: TypedObject): void => {
     for (const feed of feeds ?? []) {
-      const uid = feedSource(world, feed)?.metadata.uid;
+      const uid = findFeedSource(world, feed)?.metadata.uid;
       users.set(uid, { ...users.get(uid), [user.metadata.uid ?? '']: user.kind });
     }
   };
   for (const subscription of world.subscriptions) use(subscription.spec.feeds, subscription);
   for (const base of world.bases) if (!isDeleting(base)) use(base.spec.feeds, base);
-  const one = (resource: 'manifests' | 'helmcharts', source: TypedObject): Write[] => {
+  const one = (resource: 'manifests' | 'helmcharts', source: TypedObject): SimulatorWrite[] => {
     const { labels = {}, annotations, uid } = source.metadata;
     const wanted = users.get(uid) ?? {};
     if (!isDeleting(source)) {
       const hasBase = Object.values(wanted).includes('Base');
       const due = Object.entries(wanted).filter(([user]) => hasBase && labels[user] === undefined);
-      const over = Object.entries(labels).filter(
+      const stale = Object.entries(labels).filter(
         ([user, kind]) => ['Base', 'Subscription'].includes(kind) && wanted[user] === undefined,
       );
-      const changed = Object.fromEntries([...due, ...over.map(([user]) => [user, null] as const)]);
+      const changed = Object.fromEntries([...due, ...stale.map(([user]) => [user, null] as const)]);
       return [
-        ...ensureFinalizers(resource, source, [names.finalizer, names.feedProtection]),
+        ...ensureFinalizers(resource, source, [clusternetNames.finalizer, clusternetNames.feedProtection]),
         ...(Object.keys(changed).length === 0
           ? []
           : [patch(resource, source, { metadata: { labels: changed } })]),
       ];
     }
     if (!Object.values(wanted).includes('Subscription')) {
-      return dropFinalizers(resource, source, [names.finalizer, names.feedProtection]);
+      return dropFinalizers(resource, source, [clusternetNames.finalizer, clusternetNames.feedProtection]);
     }
-    if (annotations?.[names.feedProtection] !== undefined) return [];
+    if (annotations?.[clusternetNames.feedProtection] !== undefined) return [];
     const why = 'still used by a Subscription; it is deleted once no Subscription lists it as a feed';
-    return [patch(resource, source, { metadata: { annotations: { [names.feedProtection]: why } } })];
+    return [
+      patch(resource, source, { metadata: { annotations: { [clusternetNames.feedProtection]: why } } }),
+    ];
   };
   return [
     ...world.manifests
@@ -151,7 +155,7 @@ function reconcileFeeds(world: World): Write[] {
   ];
 }
 
-function reconcileChart(chart: FeedSource): Write[] {
+function reconcileChart(chart: FeedSource): SimulatorWrite[] {
   if (isDeleting(chart)) return [];
   const failure = chart.metadata.annotations?.[simulatorAnnotations.fail];
   const status =
@@ -159,9 +163,9 @@ function reconcileChart(chart: FeedSource): Write[] {
   return chart.status?.phase === status.phase ? [] : [patch('helmcharts', chart, { status }, 'status')];
 }
 
-function reconcileSubscription(world: World, subscription: Subscription): Write[] {
+function reconcileSubscription(world: ClusternetSnapshot, subscription: Subscription): SimulatorWrite[] {
   const bases = world.bases.filter(
-    (base) => label(base, names.subscription.uid) === subscription.metadata.uid,
+    (base) => label(base, clusternetNames.subscription.uid) === subscription.metadata.uid,
   );
   if (isDeleting(subscription)) {
     return bases.length === 0 ? dropFinalizers('subscriptions', subscription) : deleteAll('bases', bases);
@@ -170,8 +174,8 @@ function reconcileSubscription(world: World, subscription: Subscription): Write[
     ...ensureFinalizers('subscriptions', subscription),
     ...ensureOwnLabel('subscriptions', subscription),
   ];
-  const bound = bindings(world, subscription);
-  const specHash = Number.parseInt(digest(subscription.spec).slice(0, 8), 16);
+  const bound = listBoundClusters(world, subscription);
+  const specHash = Number.parseInt(jsonDigest(subscription.spec).slice(0, 8), 16);
   const { status } = subscription;
   if (!isDeepStrictEqual(status?.bindingClusters ?? [], bound) || status?.specHash !== specHash) {
     // Both fields are omitted if no cluster is bound.
@@ -202,17 +206,17 @@ function reconcileSubscription(world: World, subscription: Subscription): Write[
   return writes;
 }
 
-function reconcileBase(world: World, base: Base): Write[] {
+function reconcileBase(world: ClusternetSnapshot, base: Base): SimulatorWrite[] {
   // A Base does not wait for its Descriptions. It owns them, so they are deleted after it.
   if (isDeleting(base)) return dropFinalizers('bases', base);
   const subscription = world.subscriptions.find(
-    (s) => s.metadata.uid === label(base, names.subscription.uid) && !isDeleting(s),
+    (s) => s.metadata.uid === label(base, clusternetNames.subscription.uid) && !isDeleting(s),
   );
   const cluster = world.managedclusters.find((c) => c.metadata.namespace === base.metadata.namespace);
   const wanted =
     subscription !== undefined &&
     cluster !== undefined &&
-    bindings(world, subscription).includes(key(cluster));
+    listBoundClusters(world, subscription).includes(key(cluster));
   if (!wanted) return deleteAll('bases', [base]);
   return [
     ...ensureOwnLabel('bases', base),
@@ -223,17 +227,17 @@ function reconcileBase(world: World, base: Base): Write[] {
 }
 
 function reconcileRendering(
-  world: World,
+  world: ClusternetSnapshot,
   base: Base,
   cluster: ManagedCluster,
   deployer: 'Generic' | 'Helm',
-): Write[] {
+): SimulatorWrite[] {
   const name = `${base.metadata.name}-${deployer.toLowerCase()}`;
   const existing = world.descriptions.find(
     (d) => d.metadata.name === name && d.metadata.namespace === base.metadata.namespace,
   );
   if (existing !== undefined && isDeleting(existing)) return [];
-  const result = render(world, base, cluster, deployer);
+  const result = renderDescription(world, base, cluster, deployer);
   switch (result.kind) {
     case 'nothing':
       return existing === undefined ? [] : deleteAll('descriptions', [existing]);
@@ -253,21 +257,25 @@ function reconcileRendering(
   }
 }
 
-function reconcileDescription(world: World, description: Description, now: Date): Write[] {
+function reconcileDescription(
+  world: ClusternetSnapshot,
+  description: Description,
+  now: Date,
+): SimulatorWrite[] {
   const cluster = world.managedclusters.find((c) => c.metadata.namespace === description.metadata.namespace);
   const child = cluster?.metadata.annotations?.[simulatorAnnotations.child];
   if (isDeleting(description)) {
     // If the cluster is unreachable or deleted, Clusternet releases the Description and leaves the deployed objects in
     // place.
     if (cluster === undefined || !isReady(cluster)) return dropFinalizers('descriptions', description);
-    const lag = lagOf(cluster);
+    const lag = clusterLagMs(cluster);
     const since = now.getTime() - Date.parse(description.metadata.deletionTimestamp ?? '');
     if (lag > 0 && since < lag) return [];
     return child === undefined
       ? dropFinalizers('descriptions', description)
       : [{ op: 'undeploy', description, cluster }];
   }
-  if (!world.bases.some((base) => base.metadata.uid === label(description, names.config.uid))) {
+  if (!world.bases.some((base) => base.metadata.uid === label(description, clusternetNames.config.uid))) {
     // Simulates the garbage collection of a deleted Base's dependents.
     return deleteAll('descriptions', [description]);
   }
@@ -285,25 +293,25 @@ function reconcileDescription(world: World, description: Description, now: Date)
 }
 
 /** Returns the delay of deployments and removals in a cluster, in milliseconds. */
-export function lagOf(cluster: ManagedCluster): number {
+export function clusterLagMs(cluster: ManagedCluster): number {
   const seconds = Number(cluster.metadata.annotations?.[simulatorAnnotations.lag] ?? 0);
   return Number.isFinite(seconds) ? seconds * 1000 : 0;
 }
 
 function reconcileOverride(
-  world: World,
+  world: ClusternetSnapshot,
   resource: 'localizations' | 'globalizations',
   override: Override,
-): Write[] {
-  const source = override.spec.feed === undefined ? undefined : feedSource(world, override.spec.feed);
+): SimulatorWrite[] {
+  const source = override.spec.feed === undefined ? undefined : findFeedSource(world, override.spec.feed);
   const problem = isApplyNow(override) ? renderProblem(world, source) : undefined;
   if (isDeleting(override) && problem === undefined) return dropFinalizers(resource, override);
-  const isTold = problem !== undefined && (isDeleting(override) || problem.override === override);
-  const told: Write[] = isTold
+  const shouldWarn = problem !== undefined && (isDeleting(override) || problem.override === override);
+  const warnings: SimulatorWrite[] = shouldWarn
     ? [{ op: 'warn', object: override, reason: 'FailedSynced', message: problem.cause }]
     : [];
-  if (isDeleting(override)) return told;
-  const writes = [...told, ...ensureFinalizers(resource, override)];
+  if (isDeleting(override)) return warnings;
+  const writes = [...warnings, ...ensureFinalizers(resource, override)];
   const uid = source?.metadata.uid;
   if (source === undefined || uid === undefined || label(override, uid) !== undefined) return writes;
   const kind = override.spec.feed?.kind ?? '';
@@ -315,16 +323,16 @@ function reconcileOverride(
  * reverted.
  */
 function renderProblem(
-  world: World,
+  world: ClusternetSnapshot,
   source: FeedSource | undefined,
 ): Extract<RenderResult, { kind: 'failed' }> | undefined {
   for (const base of world.bases) {
     const cluster = world.managedclusters.find((c) => c.metadata.namespace === base.metadata.namespace);
     const feeds = base.spec.feeds ?? [];
     if (cluster === undefined || isDeleting(base)) continue;
-    if (source === undefined || !feeds.some((feed) => feedSource(world, feed) === source)) continue;
+    if (source === undefined || !feeds.some((feed) => findFeedSource(world, feed) === source)) continue;
     for (const deployer of ['Generic', 'Helm'] as const) {
-      const result = render(world, base, cluster, deployer);
+      const result = renderDescription(world, base, cluster, deployer);
       if (result.kind === 'failed') return result;
     }
   }
@@ -332,17 +340,17 @@ function renderProblem(
 }
 
 function ensureFinalizers(
-  resource: Resource,
+  resource: ClusternetResource,
   object: TypedObject,
-  wanted: string[] = [names.finalizer],
-): Write[] {
+  wanted: string[] = [clusternetNames.finalizer],
+): SimulatorWrite[] {
   const finalizers = object.metadata.finalizers ?? [];
   const missing = wanted.filter((name) => !finalizers.includes(name));
   return missing.length === 0 ? [] : [patchFinalizers(resource, object, [...finalizers, ...missing])];
 }
 
 /** Subscriptions and Bases are labeled with their own UID, as their feeds are. */
-function ensureOwnLabel(resource: 'subscriptions' | 'bases', object: TypedObject): Write[] {
+function ensureOwnLabel(resource: 'subscriptions' | 'bases', object: TypedObject): SimulatorWrite[] {
   const { uid = '', labels } = object.metadata;
   return labels?.[uid] === undefined
     ? [patch(resource, object, { metadata: { labels: { [uid]: object.kind } } })]
@@ -350,32 +358,36 @@ function ensureOwnLabel(resource: 'subscriptions' | 'bases', object: TypedObject
 }
 
 function dropFinalizers(
-  resource: Resource,
+  resource: ClusternetResource,
   object: TypedObject,
-  dropped: string[] = [names.finalizer],
-): Write[] {
+  dropped: string[] = [clusternetNames.finalizer],
+): SimulatorWrite[] {
   const finalizers = object.metadata.finalizers ?? [];
   const kept = finalizers.filter((name) => !dropped.includes(name));
   return kept.length === finalizers.length ? [] : [patchFinalizers(resource, object, kept)];
 }
 
-function patchFinalizers(resource: Resource, object: TypedObject, finalizers: string[]): Write {
+function patchFinalizers(
+  resource: ClusternetResource,
+  object: TypedObject,
+  finalizers: string[],
+): SimulatorWrite {
   const { resourceVersion } = object.metadata;
   return patch(resource, object, { metadata: { finalizers, resourceVersion } });
 }
 
-function deleteAll(resource: Resource, objects: TypedObject[]): Write[] {
+function deleteAll(resource: ClusternetResource, objects: TypedObject[]): SimulatorWrite[] {
   return objects
     .filter((object) => !isDeleting(object))
     .map(({ metadata: { name, namespace, uid = '' } }) => ({ op: 'delete', resource, namespace, name, uid }));
 }
 
 function patch(
-  resource: Resource,
+  resource: ClusternetResource,
   object: TypedObject,
   body: Record<string, unknown>,
   subresource?: 'status',
-): Write {
+): SimulatorWrite {
   const { name, namespace } = object.metadata;
   return { op: 'patch', resource, namespace, name, subresource, body };
 }

@@ -1,13 +1,27 @@
 import { createHash } from 'node:crypto';
 import { parse, stringify } from 'yaml';
 import { errorMessage } from '../../api/core/errors.js';
-import { jsonPatch, mergePatch, readPath, type Json, type PatchOperation } from './json-patch.js';
-import { names } from './labels.js';
-import { selects } from './selector.js';
-import type { Base, Feed, FeedSource, ManagedCluster, Override, OverrideEntry, World } from './world.js';
+import {
+  applyClusternetJsonPatch,
+  applyClusternetMergePatch,
+  readJsonPointer,
+  type Json,
+  type PatchOperation,
+} from './json-patch.js';
+import { clusternetNames } from './labels.js';
+import { matchesClusterSelector } from './selector.js';
+import type {
+  Base,
+  Feed,
+  FeedSource,
+  ManagedCluster,
+  Override,
+  OverrideEntry,
+  ClusternetSnapshot,
+} from './world.js';
 
 /** The desired content of a Description. */
-export interface Rendering {
+export interface DescriptionRendering {
   deployer: 'Generic' | 'Helm';
   charts: { name: string; namespace: string }[];
   raw: string[];
@@ -18,7 +32,7 @@ export interface Rendering {
 
 /** A rendered Description, or the reason why it cannot be rendered. */
 export type RenderResult =
-  | { kind: 'rendered'; rendering: Rendering }
+  | { kind: 'rendered'; rendering: DescriptionRendering }
   | { kind: 'nothing' }
   /** `cause` is the part of the message that is also emitted as an Event on the faulty override. */
   | { kind: 'failed'; reason: string; message: string; cause: string; override?: Override };
@@ -26,7 +40,7 @@ export type RenderResult =
 const chartKind = 'HelmChart';
 
 /** Finds the Manifest or HelmChart that a feed refers to. Manifests are matched by their labels, as in Clusternet. */
-export function feedSource(world: World, feed: Feed): FeedSource | undefined {
+export function findFeedSource(world: ClusternetSnapshot, feed: Feed): FeedSource | undefined {
   const slash = feed.apiVersion.lastIndexOf('/');
   const group = slash < 0 ? '' : feed.apiVersion.slice(0, slash);
   if (feed.kind === chartKind && group === 'apps.clusternet.io') {
@@ -34,7 +48,7 @@ export function feedSource(world: World, feed: Feed): FeedSource | undefined {
       (chart) => chart.metadata.name === feed.name && chart.metadata.namespace === feed.namespace,
     );
   }
-  const { config } = names;
+  const { config } = clusternetNames;
   return world.manifests.find(({ metadata: { labels = {} } }) => {
     return (
       labels[config.group] === group &&
@@ -47,32 +61,32 @@ export function feedSource(world: World, feed: Feed): FeedSource | undefined {
 }
 
 /** Renders what a Base deploys to its cluster through one of the two deployers. */
-export function render(
-  world: World,
+export function renderDescription(
+  world: ClusternetSnapshot,
   base: Base,
   cluster: ManagedCluster,
   deployer: 'Generic' | 'Helm',
 ): RenderResult {
   const feeds = (base.spec.feeds ?? []).filter((f) => (f.kind === chartKind) === (deployer === 'Helm'));
   if (feeds.length === 0) return { kind: 'nothing' };
-  const rendering: Rendering = { deployer, charts: [], raw: [], chartRaw: [], renderedFrom: '' };
+  const rendering: DescriptionRendering = { deployer, charts: [], raw: [], chartRaw: [], renderedFrom: '' };
   const origins: unknown[] = [];
   for (const feed of feeds) {
-    const source = feedSource(world, feed);
+    const source = findFeedSource(world, feed);
     if (source === undefined) {
       const message = `Base ${base.metadata.namespace}/${base.metadata.name} is using a nonexistent ${feed.kind} ${feed.namespace ?? ''}/${feed.name}`;
       return { kind: 'failed', reason: `Nonexistent${feed.kind}`, message, cause: message };
     }
     const overrides = overridesFor(world, source, cluster);
     origins.push(feed, source.metadata.uid, source.template ?? source.spec);
-    origins.push(overridesNow(world, source).map((o) => [o.metadata.uid, o.spec]));
+    origins.push(listApplyNowOverrides(world, source).map((o) => [o.metadata.uid, o.spec]));
     try {
       if (deployer === 'Helm') {
         rendering.charts.push({ name: source.metadata.name, namespace: source.metadata.namespace ?? '' });
         rendering.raw.push(encode(helmValues(overrides, false, {})));
         rendering.chartRaw.push(encode(helmValues(overrides, true, source.spec as Json)));
       } else {
-        rendering.raw.push(encode(overridden(source.template as unknown as Json, overrides)));
+        rendering.raw.push(encode(applyOverrides(source.template as unknown as Json, overrides)));
       }
     } catch (error) {
       if (!(error instanceof OverrideError)) throw error;
@@ -94,14 +108,14 @@ export function render(
  * Lists the overrides that make Clusternet render a feed again: all its ApplyNow overrides, for any cluster. Every
  * Description that contains the feed is then rendered, and picks up the ApplyLater overrides of its own cluster.
  */
-function overridesNow(world: World, source: FeedSource): Override[] {
+function listApplyNowOverrides(world: ClusternetSnapshot, source: FeedSource): Override[] {
   return [...world.globalizations, ...world.localizations].filter(
-    (override) => isApplyNow(override) && isAbout(override, source),
+    (override) => isApplyNow(override) && appliesTo(override, source),
   );
 }
 
 /** Whether an override applies to a feed. A terminating override no longer has any effect. */
-function isAbout(override: Override, source: FeedSource): boolean {
+function appliesTo(override: Override, source: FeedSource): boolean {
   return (
     override.metadata.deletionTimestamp === undefined &&
     override.metadata.labels?.[source.metadata.uid ?? ''] !== undefined
@@ -115,16 +129,17 @@ export function isApplyNow(override: Override): boolean {
 
 // Globalizations come before Localizations, each ordered from lowest to highest priority. Clusternet breaks ties by the
 // seconds field of the creation time, so the winner is effectively random.
-function overridesFor(world: World, source: FeedSource, cluster: ManagedCluster): Override[] {
+function overridesFor(world: ClusternetSnapshot, source: FeedSource, cluster: ManagedCluster): Override[] {
   const byPriority = (a: Override, b: Override): number =>
     (a.spec.priority ?? 500) - (b.spec.priority ?? 500) ||
     secondOf(a) - secondOf(b) ||
     a.metadata.name.localeCompare(b.metadata.name);
   const global = world.globalizations.filter(
-    (o) => isAbout(o, source) && selects(o.spec.clusterAffinity ?? {}, cluster.metadata.labels),
+    (o) =>
+      appliesTo(o, source) && matchesClusterSelector(o.spec.clusterAffinity ?? {}, cluster.metadata.labels),
   );
   const local = world.localizations.filter(
-    (o) => isAbout(o, source) && o.metadata.namespace === cluster.metadata.namespace,
+    (o) => appliesTo(o, source) && o.metadata.namespace === cluster.metadata.namespace,
   );
   return [...global.sort(byPriority), ...local.sort(byPriority)];
 }
@@ -142,14 +157,14 @@ class OverrideError extends Error {
   }
 }
 
-function overridden(template: Json, overrides: Override[]): Json {
+function applyOverrides(template: Json, overrides: Override[]): Json {
   let result = template;
   for (const override of overrides) {
     for (const entry of override.spec.overrides ?? []) {
       if (entry.value.trim() === '') continue;
       const parsed = parseValue(override, entry.value);
       try {
-        result = changedBy(result, entry, parsed);
+        result = applyOverrideEntry(result, entry, parsed);
       } catch (error) {
         const text = `failed to apply OverrideConfig ${entry.name ?? ''}: ${errorMessage(error)}`;
         throw new OverrideError(override, text, error);
@@ -159,19 +174,23 @@ function overridden(template: Json, overrides: Override[]): Json {
   return result;
 }
 
-function changedBy(object: Json, entry: OverrideEntry, parsed: Json): Json {
+function applyOverrideEntry(object: Json, entry: OverrideEntry, parsed: Json): Json {
   const { type, fieldPath = '', fieldFormat } = entry;
   switch (type) {
     // The Helm type is not limited to charts: its map is merged into any object like a merge patch.
     case 'Helm':
     case 'MergePatch':
-      return mergePatch(object, parsed);
+      return applyClusternetMergePatch(object, parsed);
     case 'JSONPatch':
-      return jsonPatch(object, operationsOf(parsed));
+      return applyClusternetJsonPatch(object, operationsOf(parsed));
     case 'FieldMergePatch':
-      return inField(object, fieldPath, fieldFormat, (content) => mergePatch(content, parsed));
+      return patchEmbeddedDocument(object, fieldPath, fieldFormat, (content) =>
+        applyClusternetMergePatch(content, parsed),
+      );
     case 'FieldJSONPatch':
-      return inField(object, fieldPath, fieldFormat, (content) => jsonPatch(content, operationsOf(parsed)));
+      return patchEmbeddedDocument(object, fieldPath, fieldFormat, (content) =>
+        applyClusternetJsonPatch(content, operationsOf(parsed)),
+      );
     default:
       throw new Error(`unsupported OverrideType ${type}`);
   }
@@ -183,18 +202,18 @@ function operationsOf(parsed: Json): PatchOperation[] {
 }
 
 /** Patches a document embedded in a string field, as newer versions of Clusternet can. */
-function inField(
+function patchEmbeddedDocument(
   object: Json,
   path: string,
   format: string | undefined,
   change: (content: Json) => Json,
 ): Json {
-  const text = readPath(object, path);
+  const text = readJsonPointer(object, path);
   if (typeof text !== 'string') throw new Error(`the field at ${path} is not a string`);
   if (text === '') return object;
   const changed = change(parse(text) as Json);
   const value = format === 'JSON' ? JSON.stringify(changed, undefined, 4) : stringify(changed);
-  return jsonPatch(object, [{ op: 'replace', path, value }]);
+  return applyClusternetJsonPatch(object, [{ op: 'replace', path, value }]);
 }
 
 function helmValues(overrides: Override[], chart: boolean, start: Json): Json {
@@ -202,7 +221,7 @@ function helmValues(overrides: Override[], chart: boolean, start: Json): Json {
   for (const override of overrides) {
     for (const { type, value, overrideChart } of override.spec.overrides ?? []) {
       if (type !== 'Helm' || (overrideChart ?? false) !== chart) continue;
-      result = mergePatch(result, parseValue(override, value));
+      result = applyClusternetMergePatch(result, parseValue(override, value));
     }
   }
   return result;

@@ -9,9 +9,14 @@ import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { TypedObject } from '../../kube/object.js';
 import { createDeployer, type Deployer } from './deploy.js';
-import { fieldManager } from './field-manager.js';
-import { reconcile } from './reconcile.js';
-import { resources, type Resource, type World, type Write } from './world.js';
+import { simulatorFieldManager } from './field-manager.js';
+import { reconcileClusternet } from './reconcile.js';
+import {
+  clusternetResources,
+  type ClusternetResource,
+  type ClusternetSnapshot,
+  type SimulatorWrite,
+} from './world.js';
 
 export interface SimulatorOptions {
   kube: KubeClient;
@@ -21,7 +26,7 @@ export interface SimulatorOptions {
 }
 
 /** Watch events within this window are handled in one pass. */
-const gatherMs = 30;
+const debounceMs = 30;
 /** The longest interval between passes, for heartbeats and retries of failed writes. */
 const idlePassMs = 5000;
 /** The interval between passes while delayed work is pending. */
@@ -30,23 +35,29 @@ const waitingPassMs = 250;
 /** Runs the simulator until the signal aborts. */
 export async function runSimulator(options: SimulatorOptions): Promise<void> {
   const { kube, log, signal, now = () => new Date() } = options;
-  const caches = new Map<Resource, Map<string, TypedObject>>();
-  let wake: () => void = () => undefined;
-  const followers = (Object.keys(resources) as Resource[]).map((resource) =>
-    follow({ kube, log, signal, resource, onChange: (cache) => (caches.set(resource, cache), wake()) }),
+  const caches = new Map<ClusternetResource, Map<string, TypedObject>>();
+  let triggerPass: () => void = () => undefined;
+  const watchers = (Object.keys(clusternetResources) as ClusternetResource[]).map((resource) =>
+    watchResource({
+      kube,
+      log,
+      signal,
+      resource,
+      onChange: (cache) => (caches.set(resource, cache), triggerPass()),
+    }),
   );
   const warned = new Set<string>();
   const deployer = createDeployer({ kube, log, now });
   while (!signal.aborted) {
-    const woken = new Promise<void>((resolve) => (wake = resolve));
+    const triggered = new Promise<void>((resolve) => (triggerPass = resolve));
     let isWaiting = false;
-    if (caches.size === followers.length) {
+    if (caches.size === watchers.length) {
       const world = {
         ...Object.fromEntries([...caches].map(([resource, cache]) => [resource, [...cache.values()]])),
         handled: deployer.handled,
-      } as unknown as World;
+      } as unknown as ClusternetSnapshot;
       isWaiting = world.descriptions.some(({ metadata }) => metadata.deletionTimestamp !== undefined);
-      for (const write of reconcile(world, now())) {
+      for (const write of reconcileClusternet(world, now())) {
         isWaiting = (await perform({ kube, log, write, warned, deployer })) === 'later' || isWaiting;
       }
     }
@@ -55,24 +66,24 @@ export async function runSimulator(options: SimulatorOptions): Promise<void> {
     signal.addEventListener('abort', stop, { once: true });
     if (signal.aborted) stop();
     const pause = isWaiting ? waitingPassMs : idlePassMs;
-    await Promise.race([woken, sleep(pause, undefined, { signal: idle.signal }).catch(() => undefined)]);
+    await Promise.race([triggered, sleep(pause, undefined, { signal: idle.signal }).catch(() => undefined)]);
     signal.removeEventListener('abort', stop);
     idle.abort();
-    await sleep(gatherMs);
+    await sleep(debounceMs);
   }
-  await Promise.all([...followers, deployer.close()]);
+  await Promise.all([...watchers, deployer.close()]);
 }
 
 /** Maintains a cache of all objects of one resource with list and watch. */
-async function follow(options: {
+async function watchResource(options: {
   kube: KubeClient;
   log: (line: string) => void;
   signal: AbortSignal;
-  resource: Resource;
+  resource: ClusternetResource;
   onChange: (cache: Map<string, TypedObject>) => void;
 }): Promise<void> {
   const { kube, log, signal, resource, onChange } = options;
-  const { group: apiVersion, kind } = resources[resource];
+  const { group: apiVersion, kind } = clusternetResources[resource];
   while (!signal.aborted) {
     try {
       const list = await kube.list<TypedObject>({ apiVersion, kind }, { signal });
@@ -103,7 +114,7 @@ async function follow(options: {
 async function perform(options: {
   kube: KubeClient;
   log: (line: string) => void;
-  write: Write;
+  write: SimulatorWrite;
   warned: Set<string>;
   deployer: Deployer;
 }): Promise<'done' | 'later'> {
@@ -138,9 +149,9 @@ async function perform(options: {
 }
 
 /** A write to an object that the simulator watches. */
-type StoredWrite = Extract<Write, { op: 'create' | 'patch' | 'delete' }>;
+type StoredWrite = Extract<SimulatorWrite, { op: 'create' | 'patch' | 'delete' }>;
 
-const isStored = (write: Write): write is StoredWrite => 'resource' in write;
+const isStored = (write: SimulatorWrite): write is StoredWrite => 'resource' in write;
 
 function describe(write: StoredWrite): string {
   const { name, namespace = '' } = write.op === 'create' ? write.object.metadata : write;
@@ -152,17 +163,21 @@ function describe(write: StoredWrite): string {
 async function send(kube: KubeClient, write: StoredWrite): Promise<string> {
   try {
     if (write.op === 'create') {
-      await kube.create(write.object, { fieldManager });
+      await kube.create(write.object, { fieldManager: simulatorFieldManager });
       return '';
     }
-    const { group: apiVersion, kind, namespaced } = resources[write.resource];
+    const { group: apiVersion, kind, namespaced } = clusternetResources[write.resource];
     const { name, namespace } = write;
     const key = { apiVersion, kind, name, ...(namespaced && namespace !== undefined && { namespace }) };
     if (write.op === 'delete') {
       return (await kube.delete(key, { uid: write.uid })) ? '' : ': already deleted';
     }
     const { subresource } = write;
-    const options = { kind: 'merge', fieldManager, ...(subresource && { subresource }) } as const;
+    const options = {
+      kind: 'merge',
+      fieldManager: simulatorFieldManager,
+      ...(subresource && { subresource }),
+    } as const;
     await kube.patch(key, write.body, options);
     return '';
   } catch (error) {
@@ -175,7 +190,7 @@ async function send(kube: KubeClient, write: StoredWrite): Promise<string> {
 
 async function warn(
   kube: KubeClient,
-  write: Extract<Write, { op: 'warn' }>,
+  write: Extract<SimulatorWrite, { op: 'warn' }>,
   warned: Set<string>,
 ): Promise<void> {
   const { object, reason, message } = write;
@@ -187,7 +202,7 @@ async function warn(
   await kube.raw({
     method: 'POST',
     path: `/api/v1/namespaces/${namespace}/events`,
-    query: { fieldManager },
+    query: { fieldManager: simulatorFieldManager },
     body: {
       apiVersion: 'v1',
       kind: 'Event',

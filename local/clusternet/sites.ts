@@ -5,8 +5,8 @@ import type { TypedObject } from '../../kube/object.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import { type DataPaths } from '../paths.js';
 import type { ProcessSpec } from '../processes.js';
-import { names, simulatorAnnotations } from './labels.js';
-import { resources, type ManagedCluster } from './world.js';
+import { clusternetNames, simulatorAnnotations } from './labels.js';
+import { clusternetResources, type ManagedCluster } from './world.js';
 
 /** The member clusters that exist from the start. */
 const sites = [
@@ -19,7 +19,7 @@ type Site = (typeof sites)[number];
 export const manifestNamespace = 'clusternet-reserved';
 
 /** Loads Drover's minimal CRDs for Clusternet's kinds. */
-export async function clusternetDefinitions(): Promise<TypedObject[]> {
+export async function loadClusternetCrds(): Promise<TypedObject[]> {
   return readObjects(join(packageRoot(), 'local', 'clusternet', 'crds'));
 }
 
@@ -32,21 +32,21 @@ export function clusternetSites(): TypedObject[] {
   });
   return [
     namespace(manifestNamespace),
-    ...sites.flatMap((site): TypedObject[] => [namespace(namespaceOf(site)), siteOf(site)]),
+    ...sites.flatMap((site): TypedObject[] => [namespace(namespaceOf(site)), buildManagedCluster(site)]),
   ];
 }
 
 const namespaceOf = ({ site }: Site): string => `clusternet-site-${site}`;
 
-const siteOf = (one: Site): TypedObject => ({
-  apiVersion: resources.managedclusters.group,
-  kind: resources.managedclusters.kind,
+const buildManagedCluster = (one: Site): TypedObject => ({
+  apiVersion: clusternetResources.managedclusters.group,
+  kind: clusternetResources.managedclusters.kind,
   metadata: {
     name: `site-${one.site}`,
     namespace: namespaceOf(one),
     labels: {
-      [names.cluster.id]: one.id,
-      [names.cluster.name]: `site-${one.site}`,
+      [clusternetNames.cluster.id]: one.id,
+      [clusternetNames.cluster.name]: `site-${one.site}`,
       site: one.site,
     },
   },
@@ -68,7 +68,7 @@ export function simulatorSpec(paths: DataPaths, kubeconfigFile: string, admin: K
 
 /** The simulator is ready when the first site has a recent heartbeat. It sends one every 30 s. */
 async function hasHeartbeat(admin: KubeClient): Promise<boolean> {
-  const { apiVersion, kind, metadata: of } = siteOf(sites[0]);
+  const { apiVersion, kind, metadata: of } = buildManagedCluster(sites[0]);
   const { name, namespace = '' } = of;
   const found = await admin.get<ManagedCluster>({ apiVersion, kind, namespace, name });
   if (found === undefined) return false;

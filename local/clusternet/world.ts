@@ -2,7 +2,7 @@ import type { TypedObject } from '../../kube/object.js';
 import type { LabelSelector } from './selector.js';
 
 /** The resources that the simulator watches, by plural name. */
-export const resources = {
+export const clusternetResources = {
   subscriptions: { group: 'apps.clusternet.io/v1alpha1', kind: 'Subscription', namespaced: true },
   localizations: { group: 'apps.clusternet.io/v1alpha1', kind: 'Localization', namespaced: true },
   globalizations: { group: 'apps.clusternet.io/v1alpha1', kind: 'Globalization', namespaced: false },
@@ -13,7 +13,7 @@ export const resources = {
   managedclusters: { group: 'clusters.clusternet.io/v1beta1', kind: 'ManagedCluster', namespaced: true },
 } as const;
 
-export type Resource = keyof typeof resources;
+export type ClusternetResource = keyof typeof clusternetResources;
 
 /** A reference to a resource to deploy. */
 export interface Feed {
@@ -85,7 +85,7 @@ export interface ManagedCluster extends TypedObject {
 }
 
 /** A snapshot of all watched objects. */
-export interface World {
+export interface ClusternetSnapshot {
   subscriptions: Subscription[];
   localizations: Override[];
   globalizations: Override[];
@@ -102,18 +102,18 @@ export interface World {
 }
 
 /** A change for the simulator to perform. */
-export type Write =
-  | { op: 'create'; resource: Resource; object: TypedObject }
+export type SimulatorWrite =
+  | { op: 'create'; resource: ClusternetResource; object: TypedObject }
   /** A merge patch. A patch that changes a metadata list includes the resourceVersion that it is based on. */
   | {
       op: 'patch';
-      resource: Resource;
+      resource: ClusternetResource;
       namespace?: string;
       name: string;
       subresource?: 'status';
       body: Record<string, unknown>;
     }
-  | { op: 'delete'; resource: Resource; namespace?: string; name: string; uid: string }
+  | { op: 'delete'; resource: ClusternetResource; namespace?: string; name: string; uid: string }
   /** Applies or removes a Description's objects in a real child cluster, and updates its status or finalizers. */
   | { op: 'deploy'; description: Description; cluster: ManagedCluster }
   | { op: 'undeploy'; description: Description; cluster: ManagedCluster }

@@ -1,6 +1,6 @@
 import { parseAllDocuments } from 'yaml';
 import { describe, expect, it } from 'vitest';
-import { podAnnotations, stagesFile } from './stages.js';
+import { fakePodAnnotations, buildKwokStages } from './stages.js';
 
 interface Stage {
   metadata: { name: string };
@@ -12,10 +12,10 @@ interface Stage {
   };
 }
 
-const stages = parseAllDocuments(stagesFile()).map((d) => d.toJS() as Stage);
+const stages = parseAllDocuments(buildKwokStages()).map((d) => d.toJS() as Stage);
 const stage = (name: string): Stage => stages.find((s) => s.metadata.name === name)!;
 
-describe('stagesFile', () => {
+describe('buildKwokStages', () => {
   it('has the three pod stages that replace all built-in ones', () => {
     expect(stages.map((s) => s.metadata.name)).toEqual(['start', 'end', 'remove']);
     expect(stages.every((s) => s.spec.resourceRef.kind === 'Pod')).toBe(true);
@@ -23,10 +23,12 @@ describe('stagesFile', () => {
 
   it('completes Job pods according to their annotations', () => {
     const { selector, delay, next } = stage('end').spec;
-    expect(delay?.durationFrom.expressionFrom).toBe(`.metadata.annotations["${podAnnotations.duration}"]`);
-    expect(next.patches?.[0]?.template).toContain(`index $a "${podAnnotations.exitCode}"`);
+    expect(delay?.durationFrom.expressionFrom).toBe(
+      `.metadata.annotations["${fakePodAnnotations.duration}"]`,
+    );
+    expect(next.patches?.[0]?.template).toContain(`index $a "${fakePodAnnotations.exitCode}"`);
     expect(selector.matchExpressions).toContainEqual({
-      key: `.metadata.annotations["${podAnnotations.hang}"]`,
+      key: `.metadata.annotations["${fakePodAnnotations.hang}"]`,
       operator: 'DoesNotExist',
     });
   });
@@ -39,10 +41,10 @@ describe('stagesFile', () => {
     const { selector, delay } = stage('remove').spec;
     expect(delay).toMatchObject({
       durationMilliseconds: 1000,
-      durationFrom: { expressionFrom: `.metadata.annotations["${podAnnotations.stop}"]` },
+      durationFrom: { expressionFrom: `.metadata.annotations["${fakePodAnnotations.stop}"]` },
     });
     expect(selector.matchExpressions).toContainEqual({
-      key: `.metadata.annotations["${podAnnotations.neverStops}"]`,
+      key: `.metadata.annotations["${fakePodAnnotations.neverStops}"]`,
       operator: 'DoesNotExist',
     });
   });

@@ -4,7 +4,7 @@ import { stringify } from 'yaml';
  * Pod template annotations that control how a Job's pods, or any other pods, behave on the fake node, where no
  * container actually runs.
  */
-export const podAnnotations = {
+export const fakePodAnnotations = {
   /** How long a Job's pod runs, as a Go duration (`2s`, `150ms`). Default 200 ms. */
   duration: 'sim.drover.dev/duration',
   /** The exit code of every container, as a string. Default `"0"`; any other value fails the pod. */
@@ -35,8 +35,8 @@ containerStatuses:
 `;
 
 const endTemplate = `{{ $a := or .metadata.annotations dict }}
-{{ $code := or ( index $a "${podAnnotations.exitCode}" ) "0" }}
-{{ $message := or ( index $a "${podAnnotations.message}" ) "" }}
+{{ $code := or ( index $a "${fakePodAnnotations.exitCode}" ) "0" }}
+{{ $message := or ( index $a "${fakePodAnnotations.message}" ) "" }}
 phase: {{ if eq $code "0" }}Succeeded{{ else }}Failed{{ end }}
 conditions:
 - {type: Initialized, status: "True", reason: PodCompleted}
@@ -54,7 +54,7 @@ containerStatuses:
  * kwok's built-in ones, so all three are defined. `remove` leaves finalizers alone, because the Job controller uses
  * them to count pods.
  */
-export function stagesFile(): string {
+export function buildKwokStages(): string {
   const pod = { apiGroup: 'v1', kind: 'Pod' };
   const stage = (name: string, spec: object): object => ({
     apiVersion: 'kwok.x-k8s.io/v1alpha1',
@@ -78,12 +78,12 @@ export function stagesFile(): string {
           exists('.metadata.deletionTimestamp', false),
           { key: '.status.phase', operator: 'In', values: ['Running'] },
           { key: '.metadata.ownerReferences.[].kind', operator: 'In', values: ['Job'] },
-          exists(annotation(podAnnotations.hang), false),
+          exists(annotation(fakePodAnnotations.hang), false),
         ],
       },
       delay: {
         durationMilliseconds: 200,
-        durationFrom: { expressionFrom: annotation(podAnnotations.duration) },
+        durationFrom: { expressionFrom: annotation(fakePodAnnotations.duration) },
       },
       next: patch(endTemplate),
     }),
@@ -91,12 +91,12 @@ export function stagesFile(): string {
       selector: {
         matchExpressions: [
           exists('.metadata.deletionTimestamp', true),
-          exists(annotation(podAnnotations.neverStops), false),
+          exists(annotation(fakePodAnnotations.neverStops), false),
         ],
       },
       delay: {
         durationMilliseconds: 1000,
-        durationFrom: { expressionFrom: annotation(podAnnotations.stop) },
+        durationFrom: { expressionFrom: annotation(fakePodAnnotations.stop) },
       },
       next: { delete: true },
     }),

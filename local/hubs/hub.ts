@@ -3,18 +3,18 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { KubeClient } from '../../kube/client.js';
 import { packageRoot } from '../../runtime/package-root.js';
-import { applyMissingDefinitions, applyObject, readObjects } from '../apply.js';
+import { applyMissingCrds, applyObject, readObjects } from '../apply.js';
 import { CertificateAuthority } from '../certificates.js';
-import { layOutControlPlane } from '../control-plane.js';
+import { prepareControlPlane } from '../control-plane.js';
 import type { ControlPlaneOptions } from '../control-plane-options.js';
-import { kubeconfig } from '../kubeconfig.js';
+import { renderKubeconfig } from '../kubeconfig.js';
 import type { DataPaths } from '../paths.js';
 import { choosePorts, isPortFree } from '../ports.js';
 import type { ProcessSpec } from '../processes.js';
 import type { Progress } from '../progress.js';
-import { Runner } from '../runner.js';
-import { isAlive, readState, writeWhole, type State } from '../state.js';
-import { AGENT_NAMESPACE, hubDefinitions, hubObjects } from './objects.js';
+import { ProcessRunner } from '../runner.js';
+import { isRecordedProcessAlive, readState, writePrivateFileAtomically, type LocalState } from '../state.js';
+import { AGENT_NAMESPACE, buildHubCrds, buildHubObjects } from './objects.js';
 import { hubPaths } from './records.js';
 
 /** A hub whose API server is running. */
@@ -22,7 +22,7 @@ export interface LocalHub {
   name: string;
   paths: DataPaths;
   ports: Record<'apiserver' | 'hubAgent' | 'hubEvents', number>;
-  runner: Runner;
+  runner: ProcessRunner;
   admin: KubeClient;
   /** Has only the permissions in deploy/migration/hub-agent. */
   agentKubeconfig: string;
@@ -34,7 +34,7 @@ export interface LocalHub {
  * @param global the global hub, whose etcd must be running
  * @param portOwners the owner of each port that has been chosen but may not be in use yet
  */
-export async function startHub(
+export async function startLocalHub(
   name: string,
   global: ControlPlaneOptions & { progress: Progress; signal: AbortSignal | undefined },
   portOwners: Map<number, string>,
@@ -42,10 +42,10 @@ export async function startHub(
   const paths = hubPaths(global.paths, name);
   await mkdir(paths.data, { recursive: true, mode: 0o700 });
   const mode = { ephemeral: global.ephemeral, cluster: 'embedded', temporal: 'none' };
-  const before: State = (await readState(paths.state)) ?? { version: 1, mode, ports: {}, processes: {} };
-  const [serverRuns, agentRuns] = await Promise.all([
-    isAlive(before.processes.apiserver),
-    isAlive(before.processes.hubAgent),
+  const before: LocalState = (await readState(paths.state)) ?? { version: 1, mode, ports: {}, processes: {} };
+  const [isServerRunning, isAgentRunning] = await Promise.all([
+    isRecordedProcessAlive(before.processes.apiserver),
+    isRecordedProcessAlive(before.processes.hubAgent),
   ]);
   const ports = await choosePorts({
     names: ['apiserver', 'hubAgent', 'hubEvents'] as const,
@@ -54,11 +54,16 @@ export async function startHub(
       if (!portOwners.has(port)) portOwners.set(port, name);
       return portOwners.get(port) === name && isPortFree(port);
     },
-    keep: (port) => (port === 'apiserver' ? serverRuns : agentRuns),
+    keep: (port) => (port === 'apiserver' ? isServerRunning : isAgentRunning),
   });
   const progress: Progress = (event) => global.progress({ ...event, subject: `${name}: ${event.subject}` });
-  const runner = new Runner({ state: { ...before, mode, ports }, paths, progress, signal: global.signal });
-  const { specs, admin, server } = await layOutControlPlane({
+  const runner = new ProcessRunner({
+    state: { ...before, mode, ports },
+    paths,
+    progress,
+    signal: global.signal,
+  });
+  const { specs, admin, server } = await prepareControlPlane({
     ...global,
     paths,
     ports: { ...global.ports, ...ports },
@@ -72,14 +77,14 @@ export async function startHub(
       '--etcd-keyfile': pki('etcd-client.key'),
     }),
   );
-  await applyMissingDefinitions(admin, hubDefinitions());
+  await applyMissingCrds(admin, buildHubCrds());
   await runner.ensure(
     withFlags(specs.controllerManager, {
       '--controllers': 'namespace-controller,garbage-collector-controller,serviceaccount-controller',
     }),
   );
   const agent = await readObjects(join(packageRoot(), 'deploy', 'migration', 'hub-agent'));
-  for (const object of [...hubObjects(), ...agent.filter(({ kind }) => kind !== 'Deployment')])
+  for (const object of [...buildHubObjects(), ...agent.filter(({ kind }) => kind !== 'Deployment')])
     await applyObject(admin, object);
   return {
     name,
@@ -95,9 +100,7 @@ export async function startHub(
 }
 
 function withFlags(spec: ProcessSpec, flags: Record<string, string>): ProcessSpec {
-  const kept = spec.args.filter(
-    (word, index) => !(word in flags) && !((spec.args[index - 1] ?? '') in flags),
-  );
+  const kept = spec.args.filter((arg, index) => !(arg in flags) && !((spec.args[index - 1] ?? '') in flags));
   // Triple the timeout, because several API servers start at once.
   return {
     ...spec,
@@ -117,9 +120,12 @@ export async function writeAccountKubeconfig(
   { namespace, name }: { namespace: string; name: string },
 ): Promise<string> {
   const user = `system:serviceaccount:${namespace}:${name}`;
-  const authority = await CertificateAuthority.open(paths.pki, 'ca');
-  const pair = await authority.issue({ name, commonName: user, usage: ['client'] });
+  const ca = await CertificateAuthority.open(paths.pki, 'ca');
+  const pair = await ca.issue({ name, commonName: user, usage: ['client'] });
   const file = join(paths.pki, `${name}.kubeconfig`);
-  await writeWhole(file, kubeconfig({ name: 'drover', server, ca: authority.certificate, user, ...pair }));
+  await writePrivateFileAtomically(
+    file,
+    renderKubeconfig({ name: 'drover', server, ca: ca.certificate, user, ...pair }),
+  );
   return file;
 }

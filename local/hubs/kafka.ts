@@ -8,12 +8,12 @@ import { promisify } from 'node:util';
 import { packageRoot } from '../../runtime/package-root.js';
 import type { Finding } from '../finding.js';
 import { cacheDir, type DataPaths } from '../paths.js';
-import { reported, type Progress } from '../progress.js';
-import type { Runner } from '../runner.js';
-import { writeWhole } from '../state.js';
+import { withProgress, type Progress } from '../progress.js';
+import type { ProcessRunner } from '../runner.js';
+import { writePrivateFileAtomically } from '../state.js';
 
 const run = promisify(execFile);
-const NEEDS = 'Java 17 or later and Maven';
+const REQUIREMENTS = 'Java 17 or later and Maven';
 const JVM = ['-Xms96m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Dlog4j2.level=WARN'];
 /** Any 16 bytes in base64url. */
 const CLUSTER_ID = 'ZHJvdmVyLWxvY2FsLWthZg';
@@ -26,7 +26,7 @@ export function kafkaFinding(env: NodeJS.ProcessEnv): Finding {
   return {
     subject: 'kafka',
     level: 'ok',
-    message: `only "up --kafka" needs ${NEEDS}; ${missing.length === 0 ? 'java and mvn are on the PATH' : `not on the PATH: ${missing.join(', ')}`}`,
+    message: `only "up --kafka" needs ${REQUIREMENTS}; ${missing.length === 0 ? 'java and mvn are on the PATH' : `not on the PATH: ${missing.join(', ')}`}`,
   };
 }
 
@@ -35,7 +35,7 @@ export async function startKafka(
   options: {
     paths: DataPaths;
     ports: Record<'kafka' | 'kafkaController', number>;
-    runner: Runner;
+    runner: ProcessRunner;
     progress: Progress;
   },
   topics: readonly string[],
@@ -45,7 +45,7 @@ export async function startKafka(
   // Stored next to the hubs, and deleted with them.
   const folder = join(paths.root, 'clusters', '.kafka');
   const file = join(folder, 'server.properties');
-  await writeWhole(
+  await writePrivateFileAtomically(
     file,
     properties({ address, controller: `127.0.0.1:${ports.kafkaController}`, data: join(folder, 'data') }),
   );
@@ -57,13 +57,13 @@ export async function startKafka(
     command: 'java',
     args: [...java, 'kafka.Kafka', file],
     log: join(paths.logs, 'kafka.log'),
-    ready: () => hasTopics(address, topics),
+    ready: () => ensureTopics(address, topics),
     readyTimeoutMs: 90_000,
   });
 }
 
 /** Creates any missing topics, and returns whether they all existed already. */
-async function hasTopics(address: string, topics: readonly string[]): Promise<boolean> {
+async function ensureTopics(address: string, topics: readonly string[]): Promise<boolean> {
   const { Admin } = await import('@platformatic/kafka');
   const admin = new Admin({ clientId: 'drover-up', bootstrapBrokers: [address], retries: 0 });
   try {
@@ -109,7 +109,7 @@ async function fetchLibraries(progress: Progress): Promise<string> {
   );
   if (existsSync(folder)) return folder;
   await mkdir(cacheDir(), { recursive: true });
-  const draft = await mkdtemp(`${folder}-`);
+  const staging = await mkdtemp(`${folder}-`);
   try {
     const args = [
       '-q',
@@ -118,18 +118,18 @@ async function fetchLibraries(progress: Progress): Promise<string> {
       pom,
       'dependency:copy-dependencies',
       '-DincludeScope=runtime',
-      `-DoutputDirectory=${draft}`,
+      `-DoutputDirectory=${staging}`,
     ];
-    await reported(
+    await withProgress(
       progress,
       'kafka',
       'downloading with Maven',
       () => mustRun('mvn', args),
       () => 'fetched',
     );
-    if (!existsSync(folder)) await rename(draft, folder);
+    if (!existsSync(folder)) await rename(staging, folder);
   } finally {
-    await rm(draft, { recursive: true, force: true });
+    await rm(staging, { recursive: true, force: true });
   }
   return folder;
 }
@@ -137,7 +137,7 @@ async function fetchLibraries(progress: Progress): Promise<string> {
 async function mustRun(command: string, args: string[]): Promise<void> {
   await run(command, args).catch((error: Error & { stdout?: string }) => {
     throw new Error(
-      `Kafka needs ${NEEDS}, and ${command} failed: ${(error.stdout || error.message).slice(0, 1000)}`,
+      `Kafka needs ${REQUIREMENTS}, and ${command} failed: ${(error.stdout || error.message).slice(0, 1000)}`,
       { cause: error },
     );
   });

@@ -2,7 +2,7 @@
 import type { TypedObject } from '../../kube/object.js';
 import { systemNamespace } from '../system-namespace.js';
 import { ACCOUNT_NAMESPACE } from './simulator/fleet.js';
-import { KNOB_MAP } from './simulator/knobs.js';
+import { DELAY_CONFIG_MAP } from './simulator/knobs.js';
 import { ADDON_CONFIG, HUB_TYPES, MANAGED_ACCOUNT } from './simulator/world.js';
 
 const OCM = 'open-cluster-management.io';
@@ -12,7 +12,7 @@ const ADDON = { apiVersion: `addon.${OCM}/v1alpha1`, kind: 'ManagedClusterAddOn'
 export const AGENT_NAMESPACE = 'multicluster-global-hub-agent';
 
 /** Builds a minimal CRD that has the kind's names and accepts any spec and status. */
-export function thinDefinition(
+export function buildSchemalessCrd(
   { apiVersion, kind }: { apiVersion: string; kind: string },
   scope: 'Cluster' | 'Namespaced' = 'Namespaced',
 ): TypedObject {
@@ -52,19 +52,21 @@ export function thinDefinition(
 
 const namespace = (name: string): TypedObject => ({ ...HUB_TYPES.namespace, metadata: { name } });
 
-export const hubDefinitions = (): TypedObject[] => [
-  ...[HUB_TYPES.cluster, HUB_TYPES.config, HUB_TYPES.manager].map((type) => thinDefinition(type, 'Cluster')),
+export const buildHubCrds = (): TypedObject[] => [
+  ...[HUB_TYPES.cluster, HUB_TYPES.config, HUB_TYPES.manager].map((type) =>
+    buildSchemalessCrd(type, 'Cluster'),
+  ),
   ...[
     HUB_TYPES.work,
     ADDON_CONFIG,
     { apiVersion: `cluster.${OCM}/v1beta1`, kind: 'Placement' },
     { apiVersion: `cluster.${OCM}/v1beta1`, kind: 'PlacementDecision' },
     { apiVersion: `observability.${OCM}/v1beta1`, kind: 'ObservabilityAddon' },
-  ].map((type) => thinDefinition(type)),
+  ].map((type) => buildSchemalessCrd(type)),
 ];
 
 /** The objects that every hub starts with. */
-export const hubObjects = (): TypedObject[] => [
+export const buildHubObjects = (): TypedObject[] => [
   ...['multicluster-engine', ACCOUNT_NAMESPACE].map(namespace),
   { ...HUB_TYPES.manager, metadata: { name: 'cluster-manager' }, spec: { registrationConfiguration: {} } },
   {
@@ -82,24 +84,28 @@ export const hubObjects = (): TypedObject[] => [
   },
 ];
 
-export const globalDefinitions = (): TypedObject[] => [
-  thinDefinition(HUB_TYPES.cluster, 'Cluster'),
-  thinDefinition(ADDON),
-  thinDefinition(MANAGED_ACCOUNT),
+export const buildGlobalHubCrds = (): TypedObject[] => [
+  buildSchemalessCrd(HUB_TYPES.cluster, 'Cluster'),
+  buildSchemalessCrd(ADDON),
+  buildSchemalessCrd(MANAGED_ACCOUNT),
 ];
 
 /** The objects that the global hub starts with. */
-export const globalObjects = (): TypedObject[] => [
+export const buildGlobalHubObjects = (): TypedObject[] => [
   namespace('multicluster-global-hub'),
   {
     apiVersion: 'v1',
     kind: 'ConfigMap',
-    metadata: { namespace: KNOB_MAP.namespace, name: KNOB_MAP.name, labels: { [KNOB_MAP.name]: 'knobs' } },
+    metadata: {
+      namespace: DELAY_CONFIG_MAP.namespace,
+      name: DELAY_CONFIG_MAP.name,
+      labels: { [DELAY_CONFIG_MAP.name]: 'knobs' },
+    },
   },
 ];
 
 /** The objects that register a hub with the global hub. */
-export const hubRegistration = (
+export const buildHubRegistration = (
   name: string,
   { url, annotations }: { url: string; annotations: Record<string, string> },
 ): TypedObject[] => [
@@ -124,7 +130,7 @@ export const hubRegistration = (
 ];
 
 /** The objects of a managed cluster on its hub. The simulator adds the klusterlet. */
-export const clusterObjects = (name: string, leaseDurationSeconds: number): TypedObject[] => [
+export const buildManagedClusterObjects = (name: string, leaseDurationSeconds: number): TypedObject[] => [
   namespace(name),
   { ...ADDON_CONFIG, metadata: { namespace: name, name }, spec: { searchCollector: { enabled: true } } },
   {

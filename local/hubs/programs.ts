@@ -1,17 +1,17 @@
 import { join } from 'node:path';
 import { packageRoot } from '../../runtime/package-root.js';
-import { answersOk } from '../answers-ok.js';
+import { respondsOk } from '../answers-ok.js';
 import type { DataPaths } from '../paths.js';
 import { stopProcess, type ProcessSpec } from '../processes.js';
-import type { Runner } from '../runner.js';
+import type { ProcessRunner } from '../runner.js';
 
 const FILES = { hubAgent: 'hub-agent', hubSimulator: 'hubs', gateway: 'gateway' } as const;
 
 /**
  * Ensures that a hub agent, the simulator or the gateway is running. A process with different arguments is restarted.
  */
-export async function ensureProgram(
-  { runner, paths }: { runner: Runner; paths: DataPaths },
+export async function ensureHubComponent(
+  { runner, paths }: { runner: ProcessRunner; paths: DataPaths },
   name: keyof typeof FILES,
   { args, env, port }: Pick<ProcessSpec, 'args' | 'env'> & { port: number },
 ): Promise<void> {
@@ -26,7 +26,7 @@ export async function ensureProgram(
     ],
     env: { KUBECONFIG: undefined, MALLOC_ARENA_MAX: '2', ...env },
     log: join(paths.logs, `${FILES[name]}.log`),
-    ready: () => answersOk(`http://127.0.0.1:${port}/readyz`),
+    ready: () => respondsOk(`http://127.0.0.1:${port}/readyz`),
     readyTimeoutMs: 120_000,
   };
   const running = runner.state.processes[name];
@@ -34,5 +34,5 @@ export async function ensureProgram(
   await runner.ensure(spec);
 }
 
-export const flags = (values: Record<string, string | number>): string[] =>
+export const toFlagArgs = (values: Record<string, string | number>): string[] =>
   Object.entries(values).flatMap(([name, value]) => [`--${name}`, String(value)]);

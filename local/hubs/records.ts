@@ -10,7 +10,7 @@ export const hubPaths = (global: DataPaths, name: string): DataPaths =>
   dataPaths(join(global.root, 'clusters', name));
 
 /** Lists the processes of all hubs. */
-export async function hubRecords(global: DataPaths): Promise<ProcessRecord[]> {
+export async function listHubProcesses(global: DataPaths): Promise<ProcessRecord[]> {
   const names = (await readState(global.state))?.hubs?.names ?? [];
   const states = await Promise.all(names.map((name) => readState(hubPaths(global, name).state)));
   return states.flatMap((state) => Object.values(state?.processes ?? {}));

@@ -3,28 +3,33 @@ import { join } from 'node:path';
 import { GROUP } from '../../api/core/group.js';
 import type { KubeClient } from '../../kube/client.js';
 import { readClusterUid } from '../../kube/cluster-id.js';
-import { readVoucherKeys } from '../../components/migration/shared/voucher-keys.js';
+import { readMigrationTokenKeys } from '../../components/migration/shared/voucher-keys.js';
 import { packageRoot } from '../../runtime/package-root.js';
-import { applyMissingDefinitions, applyObject, readObjects } from '../apply.js';
+import { applyMissingCrds, applyObject, readObjects } from '../apply.js';
 import type { ControlPlaneOptions } from '../control-plane-options.js';
 import type { DataPaths } from '../paths.js';
-import { allOf, type Progress } from '../progress.js';
-import type { Runner } from '../runner.js';
-import { writeWhole, type HubsOptions, type PortName, type State } from '../state.js';
+import { awaitAllOrThrow, type Progress } from '../progress.js';
+import type { ProcessRunner } from '../runner.js';
+import { writePrivateFileAtomically, type HubsOptions, type PortName, type LocalState } from '../state.js';
 import { systemNamespace } from '../system-namespace.js';
 import { transportFile, writeTransportFiles } from './events.js';
-import { startHub, writeAccountKubeconfig, type LocalHub } from './hub.js';
+import { startLocalHub, writeAccountKubeconfig, type LocalHub } from './hub.js';
 import { startKafka } from './kafka.js';
-import { AGENT_NAMESPACE, globalDefinitions, globalObjects, hubRegistration } from './objects.js';
-import { ensureProgram, flags } from './programs.js';
+import {
+  AGENT_NAMESPACE,
+  buildGlobalHubCrds,
+  buildGlobalHubObjects,
+  buildHubRegistration,
+} from './objects.js';
+import { ensureHubComponent, toFlagArgs } from './programs.js';
 import type { SimulatorConfig } from './simulator/run.js';
-import { HUB_TYPES, setConditions, type Thing } from './simulator/world.js';
+import { HUB_TYPES, setSimulatedConditions, type SimulatedObject } from './simulator/world.js';
 
 /** The running global hub, including its Temporal server. */
-export interface GlobalHub extends ControlPlaneOptions {
+export interface LocalGlobalHub extends ControlPlaneOptions {
   ports: Record<PortName, number>;
   admin: KubeClient;
-  runner: Runner;
+  runner: ProcessRunner;
   /** The TEMPORAL_* variables. */
   temporal: Record<string, string>;
   progress: Progress;
@@ -39,31 +44,31 @@ const RESERVED = ['east', 'west'];
  *
  * @throws Error if a name is invalid, or if the environment uses the user's own cluster
  */
-export function chooseHubs(state: State, asked: HubsOptions | undefined): HubsOptions | undefined {
+export function chooseHubs(state: LocalState, requested: HubsOptions | undefined): HubsOptions | undefined {
   const running = Object.keys(state.processes).length > 0 ? state.hubs : undefined;
-  if (asked === undefined) return running;
+  if (requested === undefined) return running;
   if (state.mode.cluster !== 'embedded')
     throw new Error('hubs can be started only with the local control plane');
-  const wrong = asked.names.find(
+  const invalid = requested.names.find(
     (name) => !/^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$/.test(name) || RESERVED.includes(name),
   );
-  if (wrong !== undefined)
+  if (invalid !== undefined)
     throw new Error(
-      `"${wrong}" is not a valid hub name: use up to 40 lowercase letters, digits and "-", and neither ${RESERVED.join(' nor ')}`,
+      `"${invalid}" is not a valid hub name: use up to 40 lowercase letters, digits and "-", and neither ${RESERVED.join(' nor ')}`,
     );
-  return { ...asked, names: [...new Set([...(running?.names ?? []), ...asked.names])] };
+  return { ...requested, names: [...new Set([...(running?.names ?? []), ...requested.names])] };
 }
 
 /** Starts any hubs, agents and simulator that are not running, and makes the global hub trust the agents. */
-export async function startHubs(global: GlobalHub, options: HubsOptions): Promise<void> {
+export async function startLocalHubs(global: LocalGlobalHub, options: HubsOptions): Promise<void> {
   const { admin, paths, ports } = global;
   const portOwners = new Map(Object.values(ports).map((port) => [port, 'the global hub']));
-  const starts = options.names.map((name) => startHub(name, global, portOwners));
+  const starts = options.names.map((name) => startLocalHub(name, global, portOwners));
   const { transport = 'native' } = options;
   const topics = ['gh-migration', ...options.names.map((name) => `gh-status.${name}`)];
-  await allOf([
+  await awaitAllOrThrow([
     ...starts,
-    prepareGlobal(admin),
+    prepareGlobalHub(admin),
     ...(transport === 'kafka' ? [startKafka(global, topics)] : []),
   ]);
   const hubs = await Promise.all(starts);
@@ -71,22 +76,25 @@ export async function startHubs(global: GlobalHub, options: HubsOptions): Promis
   const events = (of: DataPaths): Record<string, string> => ({
     [`${transport}-config`]: transportFile(of, transport),
   });
-  const voucherKeys = join(paths.data, 'voucher-keys');
-  await writeWhole(
-    voucherKeys,
-    (await readVoucherKeys(admin, { namespace: systemNamespace, create: true })).publicKeys.join('\n'),
+  const tokenKeysFile = join(paths.data, 'voucher-keys');
+  await writePrivateFileAtomically(
+    tokenKeysFile,
+    (await readMigrationTokenKeys(admin, { namespace: systemNamespace, create: true })).publicKeys.join('\n'),
   );
-  const native = { global: (await readClusterUid(admin)).slice(0, 8), 'voucher-keys': voucherKeys };
+  const native = { global: (await readClusterUid(admin)).slice(0, 8), 'voucher-keys': tokenKeysFile };
   const simulator: SimulatorConfig = {
     port: ports.hubSimulator,
     global: paths.kubeconfig,
     hubs: Object.fromEntries(hubs.map((hub) => [hub.name, hub.paths.kubeconfig])),
   };
-  await allOf([
-    ensureProgram(global, 'hubSimulator', { args: [JSON.stringify(simulator)], port: ports.hubSimulator }),
+  await awaitAllOrThrow([
+    ensureHubComponent(global, 'hubSimulator', {
+      args: [JSON.stringify(simulator)],
+      port: ports.hubSimulator,
+    }),
     ...(transport === 'native' ? [] : [startGateway(global, { ...native, ...events(paths) })]),
     ...hubs.map(async (hub) => {
-      const args = flags({
+      const args = toFlagArgs({
         hub: hub.name,
         kubeconfig: hub.agentKubeconfig,
         namespace: AGENT_NAMESPACE,
@@ -94,41 +102,41 @@ export async function startHubs(global: GlobalHub, options: HubsOptions): Promis
         transport,
         ...(transport === 'native' ? native : events(hub.paths)),
       });
-      await ensureProgram(hub, 'hubAgent', { args, env: global.temporal, port: hub.ports.hubAgent });
-      await register(admin, hub, options);
+      await ensureHubComponent(hub, 'hubAgent', { args, env: global.temporal, port: hub.ports.hubAgent });
+      await registerHub(admin, hub, options);
     }),
   ]);
 }
 
-async function startGateway(global: GlobalHub, settings: Record<string, string>): Promise<void> {
+async function startGateway(global: LocalGlobalHub, settings: Record<string, string>): Promise<void> {
   const { paths, ports, admin, temporal } = global;
   const kubeconfig = await writeAccountKubeconfig(paths, admin.server, {
     namespace: systemNamespace,
     name: 'drover-migration',
   });
-  await ensureProgram(global, 'gateway', {
-    args: flags({ ...settings, kubeconfig, 'health-port': ports.gateway }),
+  await ensureHubComponent(global, 'gateway', {
+    args: toFlagArgs({ ...settings, kubeconfig, 'health-port': ports.gateway }),
     env: temporal,
     port: ports.gateway,
   });
 }
 
-async function prepareGlobal(admin: KubeClient): Promise<void> {
+async function prepareGlobalHub(admin: KubeClient): Promise<void> {
   const deploy = join(packageRoot(), 'deploy');
-  await applyMissingDefinitions(admin, [
-    ...globalDefinitions(),
+  await applyMissingCrds(admin, [
+    ...buildGlobalHubCrds(),
     ...(await readObjects(join(deploy, 'crds', 'migration'))),
   ]);
-  for (const object of [...globalObjects(), ...(await readObjects(join(deploy, 'migration')))])
+  for (const object of [...buildGlobalHubObjects(), ...(await readObjects(join(deploy, 'migration')))])
     await applyObject(admin, object);
 }
 
-async function register(
+async function registerHub(
   global: KubeClient,
   { name, admin }: LocalHub,
   { transport = 'native', protocol = 'current' }: HubsOptions,
 ): Promise<void> {
-  const secret = await admin.get<Thing>({
+  const secret = await admin.get<SimulatedObject>({
     ...HUB_TYPES.secret,
     namespace: AGENT_NAMESPACE,
     name: 'drover-hub-agent',
@@ -138,9 +146,9 @@ async function register(
     [`${GROUP}/hub-transport`]: transport,
     [`${GROUP}/hub-protocol`]: protocol,
   };
-  for (const object of hubRegistration(name, { url: admin.server, annotations }))
+  for (const object of buildHubRegistration(name, { url: admin.server, annotations }))
     await applyObject(global, object);
-  const hub = await global.get<Thing>({ ...HUB_TYPES.cluster, name });
+  const hub = await global.get<SimulatedObject>({ ...HUB_TYPES.cluster, name });
   if (hub !== undefined)
-    await setConditions({ api: global }, hub, { ManagedClusterConditionAvailable: 'True' });
+    await setSimulatedConditions({ api: global }, hub, { ManagedClusterConditionAvailable: 'True' });
 }

@@ -3,7 +3,7 @@ import type { Fault, FaultOptions } from './faults.js';
 import type { Pool, Tenant } from './model.js';
 
 /** A cluster as the simulator reports it. */
-export interface ShownCluster {
+export interface SimulatedClusterView {
   id: string;
   zones: Record<string, string>;
   servers: Record<string, string>;
@@ -14,9 +14,9 @@ export interface ShownCluster {
 
 /** Inspects the simulator and injects faults. A `scope` is a namespace, or the `<namespace>/<name>` of an OBCluster. */
 export interface SimulatorClient {
-  log(place?: string): Promise<Omit<LogEntry, 'password'>[]>;
-  clusters(place?: string): Promise<ShownCluster[]>;
-  violations(place?: string): Promise<{ cluster: string; what: string }[]>;
+  log(scope?: string): Promise<Omit<LogEntry, 'password'>[]>;
+  clusters(scope?: string): Promise<SimulatedClusterView[]>;
+  violations(scope?: string): Promise<{ cluster: string; what: string }[]>;
   faults(): Promise<Fault[]>;
   addFault(fault: FaultOptions): Promise<Fault>;
   /**
@@ -27,25 +27,25 @@ export interface SimulatorClient {
 }
 
 /** Creates a client for the simulator on a local port. */
-export function simulatorAt(port: number): SimulatorClient {
-  async function ask<T>(method: string, path: string, body?: object): Promise<T> {
+export function createSimulatorClient(port: number): SimulatorClient {
+  async function request<T>(method: string, path: string, body?: object): Promise<T> {
     const response = await fetch(`http://127.0.0.1:${port}${path}`, {
       method,
       headers: { connection: 'close' },
       body: body && JSON.stringify(body),
     });
-    const answer = await response.json();
-    if (!response.ok) throw new Error((answer as { message: string }).message);
-    return answer as T;
+    const result = await response.json();
+    if (!response.ok) throw new Error((result as { message: string }).message);
+    return result as T;
   }
-  const at = (place: string | undefined): string =>
-    place === undefined ? '' : `?cluster=${encodeURIComponent(place)}`;
+  const scopeQuery = (scope: string | undefined): string =>
+    scope === undefined ? '' : `?cluster=${encodeURIComponent(scope)}`;
   return {
-    log: (place) => ask('GET', `/log${at(place)}`),
-    clusters: (place) => ask('GET', `/clusters${at(place)}`),
-    violations: (place) => ask('GET', `/violations${at(place)}`),
-    faults: () => ask('GET', '/faults'),
-    addFault: (fault) => ask('POST', '/faults', fault),
-    clear: (id) => ask('DELETE', id === undefined ? '/faults' : `/faults?id=${id}`),
+    log: (scope) => request('GET', `/log${scopeQuery(scope)}`),
+    clusters: (scope) => request('GET', `/clusters${scopeQuery(scope)}`),
+    violations: (scope) => request('GET', `/violations${scopeQuery(scope)}`),
+    faults: () => request('GET', '/faults'),
+    addFault: (fault) => request('POST', '/faults', fault),
+    clear: (id) => request('DELETE', id === undefined ? '/faults' : `/faults?id=${id}`),
   };
 }

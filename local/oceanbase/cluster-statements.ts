@@ -1,6 +1,6 @@
 /** Statements for zones, servers and parameters. */
-import { demand, find, zonesOf } from './model.js';
-import type { Call, Statement, Tenant, World } from './model.js';
+import { rejectUnless, findOrReject, zonesOf } from './model.js';
+import type { SqlCall, Statement, Tenant, SimulatorState } from './model.js';
 
 interface Server {
   address: string;
@@ -22,10 +22,10 @@ const PARAMETERS = {
 };
 
 /** Creates a cluster from its initial servers. */
-export function bootstrap(world: World, { cluster: id, password, args }: Call): void {
+export function bootstrap(world: SimulatorState, { cluster: id, password, args }: SqlCall): void {
   const servers = args.servers as Server[];
-  demand(!world.clusters.has(id), 'AlreadyExists', 'the cluster is already bootstrapped');
-  demand(
+  rejectUnless(!world.clusters.has(id), 'AlreadyExists', 'the cluster is already bootstrapped');
+  rejectUnless(
     servers.length > 0 && servers.every(({ address }) => world.isAlive(address)),
     'ServerDown',
     'not all servers are responding',
@@ -54,10 +54,10 @@ export function bootstrap(world: World, { cluster: id, password, args }: Call): 
   });
 }
 
-const turnZone =
+const setZoneStatus =
   (status: 'ACTIVE' | 'INACTIVE'): Statement =>
   ({ cluster }, { zone }: { zone: string }) => {
-    find(cluster.zones, 'zone', zone);
+    findOrReject(cluster.zones, 'zone', zone);
     cluster.zones.set(zone, status);
   };
 
@@ -74,30 +74,38 @@ export const CLUSTER_STATEMENTS: Record<string, Statement> = {
       [...cluster.servers].map(([server, zone]) => ({ name, value, zone, server })),
     ),
   'set parameter'({ cluster }, { name, value }: { name: string; value: string }) {
-    find(cluster.parameters, 'parameter', name);
+    findOrReject(cluster.parameters, 'parameter', name);
     cluster.parameters.set(name, value === 'true' ? 'True' : value === 'false' ? 'False' : value);
   },
   'add zone'({ cluster }, { zone }: { zone: string }) {
-    demand(!cluster.zones.has(zone), 'AlreadyExists', `zone ${zone} already exists`);
+    rejectUnless(!cluster.zones.has(zone), 'AlreadyExists', `zone ${zone} already exists`);
     cluster.zones.set(zone, 'INACTIVE');
   },
-  'start zone': turnZone('ACTIVE'),
-  'stop zone': turnZone('INACTIVE'),
+  'start zone': setZoneStatus('ACTIVE'),
+  'stop zone': setZoneStatus('INACTIVE'),
   'delete zone'({ cluster }, { zone }: { zone: string }) {
-    demand(find(cluster.zones, 'zone', zone) === 'INACTIVE', 'ZoneActive', `zone ${zone} is not stopped`);
-    demand(![...cluster.servers.values()].includes(zone), 'ZoneNotEmpty', `zone ${zone} has servers`);
+    rejectUnless(
+      findOrReject(cluster.zones, 'zone', zone) === 'INACTIVE',
+      'ZoneActive',
+      `zone ${zone} is not stopped`,
+    );
+    rejectUnless(![...cluster.servers.values()].includes(zone), 'ZoneNotEmpty', `zone ${zone} has servers`);
     cluster.zones.delete(zone);
   },
   'add server'({ cluster, world }, { address, zone }: Server) {
-    demand(!cluster.servers.has(address), 'AlreadyExists', `server ${address} already exists`);
-    demand(find(cluster.zones, 'zone', zone) === 'ACTIVE', 'ZoneInactive', `zone ${zone} is not started`);
-    demand(world.isAlive(address), 'ServerDown', `server ${address} is not responding`);
+    rejectUnless(!cluster.servers.has(address), 'AlreadyExists', `server ${address} already exists`);
+    rejectUnless(
+      findOrReject(cluster.zones, 'zone', zone) === 'ACTIVE',
+      'ZoneInactive',
+      `zone ${zone} is not started`,
+    );
+    rejectUnless(world.isAlive(address), 'ServerDown', `server ${address} is not responding`);
     cluster.servers.set(address, zone);
   },
   'delete server'({ cluster, world }, { address }: Server) {
-    const zone = find(cluster.servers, 'server', address);
+    const zone = findOrReject(cluster.servers, 'server', address);
     const others = [...cluster.servers].filter(
-      ([other, its]) => other !== address && its === zone && world.isAlive(other),
+      ([other, serverZone]) => other !== address && serverZone === zone && world.isAlive(other),
     );
     const hasReplicas = [...cluster.tenants.values()].some(({ locality }) =>
       zonesOf(locality).includes(zone),
@@ -106,7 +114,7 @@ export const CLUSTER_STATEMENTS: Record<string, Statement> = {
       Number(hasReplicas),
       ...[...cluster.pools.values()].filter((pool) => pool.zone === zone).map(({ unitNum }) => unitNum),
     );
-    demand(
+    rejectUnless(
       others.length >= needed,
       'UnitsCannotMove',
       `the units in zone ${zone} need ${needed} servers; ${others.length} would be left`,

@@ -51,8 +51,8 @@ export interface Faults {
 }
 
 /** Whether a cluster id matches a scope: a namespace, a name, or `<namespace>/<name>`. */
-export const isWithin = (cluster: string, place: string | undefined): boolean =>
-  place === undefined || `${cluster}/`.startsWith(`${place}/`) || cluster.split('/')[1] === place;
+export const matchesScope = (cluster: string, scope: string | undefined): boolean =>
+  scope === undefined || `${cluster}/`.startsWith(`${scope}/`) || cluster.split('/')[1] === scope;
 
 /** Faults are kept in memory, so a restart clears them. */
 export function createFaults(): Faults {
@@ -76,7 +76,11 @@ export function createFaults(): Faults {
     },
     hit(modes, { cluster, statements = [], name }) {
       for (const { fault, cleared } of entries.values()) {
-        if (!modes.includes(fault.mode) || fault.hits === fault.times || !isWithin(cluster, fault.cluster))
+        if (
+          !modes.includes(fault.mode) ||
+          fault.hits === fault.times ||
+          !matchesScope(cluster, fault.cluster)
+        )
           continue;
         if (
           (fault.statement !== undefined && !statements.includes(fault.statement)) ||

@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util';
 import { loadKubeConfig } from '../../kube/config.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
-import { openDatabase } from './database.js';
+import { openSimulatedDatabase } from './database.js';
 import { createFaults } from './faults.js';
 import { startPodFaker } from './pods.js';
 import { createSimulator } from './server.js';
@@ -15,7 +15,7 @@ const { values } = parseArgs({
   },
 });
 const faults = createFaults();
-const database = openDatabase(values.journal, {
+const database = openSimulatedDatabase(values.journal, {
   isAlive: await startPodFaker(createKubeClient(loadKubeConfig({ file: values.kubeconfig })), faults),
   has: (mode, cluster, name) => faults.hit([mode], { cluster, name }) !== undefined,
 });

@@ -37,7 +37,7 @@ export interface Cluster {
 }
 
 /** The body of `POST /sql`. */
-export interface Call {
+export interface SqlCall {
   /** `<namespace>/<name>/<uid>` of the OBCluster. */
   cluster: string;
   tenant: string;
@@ -49,7 +49,7 @@ export interface Call {
 }
 
 /** The state that statements depend on besides their own cluster. */
-export interface World {
+export interface SimulatorState {
   clusters: Map<string, Cluster>;
   /** Whether a Pod responds at an address. */
   isAlive: (address: string) => boolean;
@@ -59,7 +59,7 @@ export interface World {
 }
 
 /** The database rejected a statement. */
-export class Refused extends Error {
+export class StatementRejectedError extends Error {
   readonly code: string;
 
   constructor(code: string, message: string) {
@@ -69,14 +69,14 @@ export class Refused extends Error {
 }
 
 /** @throws StatementRejectedError unless the condition holds */
-export function demand(holds: boolean, code: string, message: string): asserts holds {
-  if (!holds) throw new Refused(code, message);
+export function rejectUnless(holds: boolean, code: string, message: string): asserts holds {
+  if (!holds) throw new StatementRejectedError(code, message);
 }
 
 /** @throws StatementRejectedError if there is no entry with that name */
-export function find<T>(things: Map<string, T>, what: string, name: string): T {
-  const found = things.get(name);
-  demand(found !== undefined, 'NotFound', `${what} ${name} does not exist`);
+export function findOrReject<T>(entries: Map<string, T>, what: string, name: string): T {
+  const found = entries.get(name);
+  rejectUnless(found !== undefined, 'NotFound', `${what} ${name} does not exist`);
   return found;
 }
 
@@ -85,4 +85,7 @@ export const zonesOf = (locality: string): string[] =>
   locality.split(',').map((part) => part.split('@')[1] ?? '');
 
 /** A statement checks all its preconditions before it changes anything. */
-export type Statement = (at: { world: World; cluster: Cluster; session: Tenant }, args: never) => unknown;
+export type Statement = (
+  at: { world: SimulatorState; cluster: Cluster; session: Tenant },
+  args: never,
+) => unknown;

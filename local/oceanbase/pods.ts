@@ -55,14 +55,14 @@ export async function startPodFaker(kube: KubeClient, faults: Faults): Promise<(
     watch('Service'),
   ]);
 
-  keep(claims, async (claim) => {
+  reconcileWithRetry(claims, async (claim) => {
     const key = keyOf(claims.kind, claim);
     if (claim.metadata.deletionTimestamp !== undefined)
       await kube.patch(key, { metadata: { finalizers: null } }, { kind: 'merge' });
     else if (claim.status?.phase !== 'Bound')
       await kube.patch(key, { status: { phase: 'Bound' } }, { kind: 'merge', subresource: 'status' });
   });
-  keep(pods, async (pod) => {
+  reconcileWithRetry(pods, async (pod) => {
     const { namespace = '', name, uid, labels = {}, deletionTimestamp } = pod.metadata;
     const isServer = 'ref-observer' in labels;
     if (deletionTimestamp !== undefined) return;
@@ -104,7 +104,7 @@ export async function startPodFaker(kube: KubeClient, faults: Faults): Promise<(
 }
 
 /** Calls the handler for each change to an object, and retries on failure as long as the object is unchanged. */
-function keep(informer: Informer<Watched>, handle: (object: Watched) => Promise<void>): void {
+function reconcileWithRetry(informer: Informer<Watched>, handle: (object: Watched) => Promise<void>): void {
   const attempt = (object: Watched): void => {
     if (
       informer.get(object.metadata.namespace, object.metadata.name)?.metadata.resourceVersion !==

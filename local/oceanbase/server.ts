@@ -4,22 +4,31 @@ import type { IncomingMessage, Server } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
-import { isRead } from './database.js';
-import type { Database } from './database.js';
-import { FAULT_MODES, faultSchema, isWithin } from './faults.js';
+import { isReadStatement } from './database.js';
+import type { SimulatedDatabase } from './database.js';
+import { FAULT_MODES, faultSchema, matchesScope } from './faults.js';
 import type { Faults } from './faults.js';
-import type { Call } from './model.js';
+import type { SqlCall } from './model.js';
 import { PAGE } from './page.js';
 
 interface Parts {
-  database: Database;
+  database: SimulatedDatabase;
   faults: Faults;
 }
 
 /** Undefined means that the connection is closed without a response. */
 type Response = { code?: number; body: unknown } | undefined;
 
-const ON_CALLS = ['dead', 'slow', 'error', 'refuse', 'lost', 'late', 'hold-before', 'hold-after'] as const;
+const CALL_FAULT_MODES = [
+  'dead',
+  'slow',
+  'error',
+  'refuse',
+  'lost',
+  'late',
+  'hold-before',
+  'hold-after',
+] as const;
 
 const withoutSecrets = (key: string, value: unknown): unknown =>
   key.startsWith('password') ? undefined : value instanceof Map ? Object.fromEntries(value) : value;
@@ -33,28 +42,29 @@ export const createSimulator = (parts: Parts): Server =>
         code: 400,
         body: { message: error instanceof z.ZodError ? z.prettifyError(error) : String(error) },
       }))
-      .then((answer) => {
-        if (answer === undefined) response.destroy();
+      .then((result) => {
+        if (result === undefined) response.destroy();
         else
           response
-            .writeHead(answer.code ?? 200, { 'content-type': 'application/json' })
-            .end(JSON.stringify(answer.body, withoutSecrets));
+            .writeHead(result.code ?? 200, { 'content-type': 'application/json' })
+            .end(JSON.stringify(result.body, withoutSecrets));
       });
   });
 
 async function route(parts: Parts, request: IncomingMessage): Promise<Response> {
   const { database, faults } = parts;
   const { pathname, searchParams } = new URL(request.url ?? '/', 'http://localhost');
-  const isAsked = (cluster: string): boolean => isWithin(cluster, searchParams.get('cluster') ?? undefined);
+  const isRequested = (cluster: string): boolean =>
+    matchesScope(cluster, searchParams.get('cluster') ?? undefined);
   switch (`${request.method ?? ''} ${pathname}`) {
     case 'POST /sql':
-      return runWithFaults(parts, (await json(request)) as Call);
+      return runWithFaults(parts, (await json(request)) as SqlCall);
     case 'GET /log':
-      return { body: database.log.filter(({ cluster }) => isAsked(cluster)) };
+      return { body: database.log.filter(({ cluster }) => isRequested(cluster)) };
     case 'GET /violations':
-      return { body: database.violations.filter(({ cluster }) => isAsked(cluster)) };
+      return { body: database.violations.filter(({ cluster }) => isRequested(cluster)) };
     case 'GET /clusters':
-      return { body: [...database.clusters.values()].filter(({ id }) => isAsked(id)) };
+      return { body: [...database.clusters.values()].filter(({ id }) => isRequested(id)) };
     case 'GET /faults':
       return { body: faults.list() };
     case 'POST /faults':
@@ -72,11 +82,11 @@ async function route(parts: Parts, request: IncomingMessage): Promise<Response> 
   }
 }
 
-async function runWithFaults({ database, faults }: Parts, call: Call): Promise<Response> {
+async function runWithFaults({ database, faults }: Parts, call: SqlCall): Promise<Response> {
   const { cluster, statement, args } = call;
-  const fault = faults.hit(ON_CALLS, {
+  const fault = faults.hit(CALL_FAULT_MODES, {
     cluster,
-    statements: isRead(statement) ? [statement] : [statement, 'writes'],
+    statements: isReadStatement(statement) ? [statement] : [statement, 'writes'],
     name: args.name,
   });
   if (fault?.mode === 'dead') return undefined;

@@ -1,6 +1,6 @@
 /** Statements for pools, tenants, users and roles. */
-import { demand, find, zonesOf } from './model.js';
-import type { Cluster, Pool, Statement, Tenant, World } from './model.js';
+import { rejectUnless, findOrReject, zonesOf } from './model.js';
+import type { Cluster, Pool, Statement, Tenant, SimulatorState } from './model.js';
 
 type Named = { name: string };
 type Login = { user: string; password: string };
@@ -13,9 +13,13 @@ type Settings = Pick<
 const MAX_UNIT = { maxCpu: 16, memory: 64 * 2 ** 30 };
 
 function checkPool({ servers }: Cluster, { zone, unitNum, unit }: Pool): void {
-  const count = [...servers.values()].filter((its) => its === zone).length;
-  demand(unitNum <= count, 'NotEnoughServers', `unitNum is ${unitNum}; zone ${zone} has ${count} servers`);
-  demand(
+  const count = [...servers.values()].filter((serverZone) => serverZone === zone).length;
+  rejectUnless(
+    unitNum <= count,
+    'NotEnoughServers',
+    `unitNum is ${unitNum}; zone ${zone} has ${count} servers`,
+  );
+  rejectUnless(
     unit.maxCpu <= MAX_UNIT.maxCpu && unit.memory <= MAX_UNIT.memory,
     'UnitTooLarge',
     `a unit of ${unit.maxCpu} CPUs and ${unit.memory / 2 ** 30} GiB does not fit on any server; the maximum is 16 CPUs and 64 GiB`,
@@ -26,34 +30,47 @@ function checkSettings(cluster: Cluster, { name, pools, locality, primaryZone, c
   const zones =
     name === 'sys'
       ? [...cluster.servers.values()]
-      : pools.map((pool) => find(cluster.pools, 'pool', pool).zone);
-  demand(
+      : pools.map((pool) => findOrReject(cluster.pools, 'pool', pool).zone);
+  rejectUnless(
     zonesOf(locality).every((zone) => zones.includes(zone)),
     'InvalidLocality',
     `locality ${locality} names a zone without units`,
   );
-  demand(
+  rejectUnless(
     primaryZone === 'RANDOM' || primaryZone.split(/[,;]/).every((zone) => zonesOf(locality).includes(zone)),
     'InvalidPrimaryZone',
     `${primaryZone} is not within the locality`,
   );
-  demand(
+  rejectUnless(
     ['utf8mb4', 'gbk', 'binary'].includes(charset),
     'UnknownCharset',
     `charset ${charset} is not one of utf8mb4, gbk, binary`,
   );
 }
 
-function logIn(world: World, { cluster, tenant, user, password }: Source): Tenant {
-  const source = find(find(world.clusters, 'cluster', cluster).tenants, 'tenant', tenant);
-  demand(source.passwords.get(user) === password, 'AccessDenied', `the log source denied access to ${user}`);
+function logIn(world: SimulatorState, { cluster, tenant, user, password }: Source): Tenant {
+  const source = findOrReject(findOrReject(world.clusters, 'cluster', cluster).tenants, 'tenant', tenant);
+  rejectUnless(
+    source.passwords.get(user) === password,
+    'AccessDenied',
+    `the log source denied access to ${user}`,
+  );
   return source;
 }
 
-function switchable(world: World, cluster: Cluster, name: string, role: Tenant['role']): Tenant {
-  const tenant = find(cluster.tenants, 'tenant', name);
-  demand(!world.has('stuck', cluster.id, name), 'SwitchInProgress', `tenant ${name} is already switching`);
-  demand(tenant.role === role, 'WrongRole', `tenant ${name} is ${tenant.role}`);
+function requireSwitchable(
+  world: SimulatorState,
+  cluster: Cluster,
+  name: string,
+  role: Tenant['role'],
+): Tenant {
+  const tenant = findOrReject(cluster.tenants, 'tenant', name);
+  rejectUnless(
+    !world.has('stuck', cluster.id, name),
+    'SwitchInProgress',
+    `tenant ${name} is already switching`,
+  );
+  rejectUnless(tenant.role === role, 'WrongRole', `tenant ${name} is ${tenant.role}`);
   return tenant;
 }
 
@@ -66,18 +83,18 @@ export const TENANT_STATEMENTS: Record<string, Statement> = {
       switchoverStatus: world.has('stuck', cluster.id, tenant.name) ? 'SWITCHING' : 'NORMAL',
     })),
   'create pool'({ cluster }, pool: Pool) {
-    demand(!cluster.pools.has(pool.name), 'AlreadyExists', `pool ${pool.name} already exists`);
+    rejectUnless(!cluster.pools.has(pool.name), 'AlreadyExists', `pool ${pool.name} already exists`);
     checkPool(cluster, pool);
     cluster.pools.set(pool.name, pool);
   },
   'alter pool'({ cluster }, change: Named & Partial<Pool>) {
-    const pool = { ...find(cluster.pools, 'pool', change.name), ...change };
+    const pool = { ...findOrReject(cluster.pools, 'pool', change.name), ...change };
     checkPool(cluster, pool);
     cluster.pools.set(pool.name, pool);
   },
   'drop pool'({ cluster }, { name }: Named) {
-    find(cluster.pools, 'pool', name);
-    demand(
+    findOrReject(cluster.pools, 'pool', name);
+    rejectUnless(
       ![...cluster.tenants.values()].some(({ pools }) => pools.includes(name)),
       'PoolInUse',
       `pool ${name} belongs to a tenant`,
@@ -85,7 +102,11 @@ export const TENANT_STATEMENTS: Record<string, Statement> = {
     cluster.pools.delete(name);
   },
   'create tenant'({ cluster, world }, { source, ...settings }: Settings & { source?: Source }) {
-    demand(!cluster.tenants.has(settings.name), 'AlreadyExists', `tenant ${settings.name} already exists`);
+    rejectUnless(
+      !cluster.tenants.has(settings.name),
+      'AlreadyExists',
+      `tenant ${settings.name} already exists`,
+    );
     checkSettings(cluster, settings);
     // Users are replicated data, so a standby shares the users of its primary.
     const passwords = source === undefined ? new Map([['root', '']]) : logIn(world, source).passwords;
@@ -99,35 +120,39 @@ export const TENANT_STATEMENTS: Record<string, Statement> = {
     });
   },
   'alter tenant'({ cluster }, change: Named & Partial<Settings>) {
-    const tenant = find(cluster.tenants, 'tenant', change.name);
+    const tenant = findOrReject(cluster.tenants, 'tenant', change.name);
     checkSettings(cluster, { ...tenant, ...change });
     Object.assign(tenant, change);
   },
   'drop tenant'({ cluster }, { name }: Named) {
-    find(cluster.tenants, 'tenant', name);
+    findOrReject(cluster.tenants, 'tenant', name);
     cluster.tenants.delete(name);
   },
   'create user'({ session }, { user, password }: Login) {
-    demand(session.role === 'PRIMARY', 'ReadOnly', 'a standby does not accept writes');
-    demand(!session.passwords.has(user), 'AlreadyExists', `user ${user} already exists`);
+    rejectUnless(session.role === 'PRIMARY', 'ReadOnly', 'a standby does not accept writes');
+    rejectUnless(!session.passwords.has(user), 'AlreadyExists', `user ${user} already exists`);
     session.passwords.set(user, password);
   },
   'set password'({ session }, { user, password }: Login) {
-    demand(session.role === 'PRIMARY', 'ReadOnly', 'a standby does not accept writes');
-    find(session.passwords, 'user', user);
+    rejectUnless(session.role === 'PRIMARY', 'ReadOnly', 'a standby does not accept writes');
+    findOrReject(session.passwords, 'user', user);
     session.passwords.set(user, password);
   },
   'set log source'({ cluster, world }, { name, source }: Named & { source: Source }) {
-    const tenant = switchable(world, cluster, name, 'STANDBY');
+    const tenant = requireSwitchable(world, cluster, name, 'STANDBY');
     logIn(world, source);
     tenant.source = { cluster: source.cluster, tenant: source.tenant };
   },
   'switchover to standby'({ cluster, world }, { name }: Named) {
-    switchable(world, cluster, name, 'PRIMARY').role = 'STANDBY';
+    requireSwitchable(world, cluster, name, 'PRIMARY').role = 'STANDBY';
   },
   'switchover to primary'({ cluster, world }, { name }: Named) {
-    const tenant = switchable(world, cluster, name, 'STANDBY');
-    demand(!world.has('lag', cluster.id, name), 'LogNotSynced', `tenant ${name} lags behind its primary`);
+    const tenant = requireSwitchable(world, cluster, name, 'STANDBY');
+    rejectUnless(
+      !world.has('lag', cluster.id, name),
+      'LogNotSynced',
+      `tenant ${name} lags behind its primary`,
+    );
     const copies = [...world.clusters.values()]
       .flatMap(({ tenants }) => [...tenants.values()])
       .filter(({ passwords }) => passwords === tenant.passwords);
@@ -137,7 +162,7 @@ export const TENANT_STATEMENTS: Record<string, Statement> = {
     delete tenant.source;
   },
   'activate standby'({ cluster, world }, { name }: Named) {
-    const tenant = switchable(world, cluster, name, 'STANDBY');
+    const tenant = requireSwitchable(world, cluster, name, 'STANDBY');
     tenant.role = 'PRIMARY';
     tenant.passwords = new Map(tenant.passwords);
     delete tenant.source;

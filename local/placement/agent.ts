@@ -1,35 +1,35 @@
 import type { KubeClient } from '../../kube/client.js';
-import type { Link } from './cache.js';
-import type { AgentsConfig } from './config.js';
-import type { KnobBoard } from './knobs.js';
-import type { Storage } from './volumes.js';
+import type { HubLink } from './cache.js';
+import type { SimAgentsConfig } from './config.js';
+import type { SimSettingsHolder } from './knobs.js';
+import type { SimStorage } from './volumes.js';
 
 /** The dependencies shared by all simulated agents of a managed cluster. */
-export interface Surroundings {
-  config: AgentsConfig;
+export interface SimAgentContext {
+  config: SimAgentsConfig;
   cluster: string;
   /** Clients for the cluster's own API server and for the hub's. */
   own: KubeClient;
   hub: KubeClient;
-  link: Link;
-  knobs: KnobBoard;
-  storage: Storage;
+  link: HubLink;
+  settings: SimSettingsHolder;
+  storage: SimStorage;
   log: (line: string) => void;
 }
 
 /** A simulated agent, which runs until the signal aborts. */
-export interface Agent {
+export interface SimAgent {
   run(signal: AbortSignal): Promise<unknown>;
 }
 
 /** Tracks simulated delays. */
-export class Delays {
+export class DelayTracker {
   readonly #since = new Map<string, number>();
 
   /**
    * Returns the milliseconds left of a delay, or 0 once it has elapsed. The delay starts on the first call with `key`.
    */
-  left(key: string, delay: number): number {
+  remainingMs(key: string, delay: number): number {
     const since = this.#since.get(key) ?? Date.now();
     this.#since.set(key, since);
     return Math.max(0, since + delay - Date.now());

@@ -5,14 +5,14 @@ import { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
 
 /** An informer-style cache of the objects of one kind. */
-export interface Cache<T extends KubeObject = KubeObject> {
+export interface SimCache<T extends KubeObject = KubeObject> {
   get(namespace: string | undefined, name: string): T | undefined;
   list(): T[];
   /** Lists and watches until the signal aborts. */
   run(signal: AbortSignal): Promise<void>;
 }
 
-export interface CacheOptions {
+export interface SimCacheOptions {
   kube: KubeClient;
   apiVersion: string;
   kind: string;
@@ -22,11 +22,11 @@ export interface CacheOptions {
   onKey: (key: string) => void;
   log: (line: string) => void;
   /** While this link is cut, the cache receives no updates. */
-  link?: Link;
+  link?: HubLink;
 }
 
 /** The simulated network link between an agent and the hub. */
-export interface Link {
+export interface HubLink {
   readonly cut: boolean;
   /** Registers a listener that is called when the link is cut. */
   onCut(listener: () => void): () => void;
@@ -35,7 +35,7 @@ export interface Link {
 const RETRY_MS = 500;
 
 /** Creates a cache. Like any informer, it learns of changes made while it was disconnected only after it reconnects. */
-export function createCache<T extends KubeObject = KubeObject>(options: CacheOptions): Cache<T> {
+export function createSimCache<T extends KubeObject = KubeObject>(options: SimCacheOptions): SimCache<T> {
   const { apiVersion, kind, log, link } = options;
   const objects = new Map<string, T>();
   return {
@@ -49,7 +49,7 @@ export function createCache<T extends KubeObject = KubeObject>(options: CacheOpt
           signal.addEventListener('abort', stop, { once: true });
           const unlisten = link?.onCut(stop);
           try {
-            await follow(options, objects, ended.signal);
+            await listAndWatch(options, objects, ended.signal);
           } catch (error) {
             const isOver = ended.signal.aborted || (error instanceof KubeError && error.code === 410);
             if (!isOver) log(`${kind} (${apiVersion}): ${errorMessage(error)}; retrying`);
@@ -64,8 +64,8 @@ export function createCache<T extends KubeObject = KubeObject>(options: CacheOpt
   };
 }
 
-async function follow<T extends KubeObject>(
-  { kube, apiVersion, kind, namespace, labelSelector, onKey }: CacheOptions,
+async function listAndWatch<T extends KubeObject>(
+  { kube, apiVersion, kind, namespace, labelSelector, onKey }: SimCacheOptions,
   objects: Map<string, T>,
   signal: AbortSignal,
 ): Promise<void> {
@@ -97,8 +97,8 @@ async function follow<T extends KubeObject>(
 const keyOf = ({ namespace, name }: { namespace?: string; name: string }): string =>
   namespace === undefined ? `/${name}` : `${namespace}/${name}`;
 
-export function partsOf(key: string): { namespace?: string; name: string } {
-  const at = key.indexOf('/');
-  const name = key.slice(at + 1);
-  return at === 0 ? { name } : { namespace: key.slice(0, at), name };
+export function splitCacheKey(key: string): { namespace?: string; name: string } {
+  const slash = key.indexOf('/');
+  const name = key.slice(slash + 1);
+  return slash === 0 ? { name } : { namespace: key.slice(0, slash), name };
 }

@@ -4,27 +4,27 @@
  */
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
-import type { Agent, Surroundings } from './agent.js';
-import { createCache, partsOf, type Cache } from './cache.js';
-import { claimsOf, KINDS, type Claim, type Deployment, type Volume } from './kinds.js';
-import { createQueue } from './queue.js';
+import type { SimAgent, SimAgentContext } from './agent.js';
+import { createSimCache, splitCacheKey, type SimCache } from './cache.js';
+import { claimNamesOf, SIM_KINDS, type SimClaim, type SimDeployment, type SimVolume } from './kinds.js';
+import { createSimWorkQueue } from './queue.js';
 
-export const DRIVER = 'rbd.csi.simulator';
+export const SIM_CSI_DRIVER = 'rbd.csi.simulator';
 /** Storage classes with this name prefix are shared by both clusters. */
 const METRO_CLASS = 'metro';
-const IN_USE = 'kubernetes.io/pvc-protection';
-const BOUND = 'kubernetes.io/pv-protection';
-const LOOK_MS = 100;
+const PVC_PROTECTION = 'kubernetes.io/pvc-protection';
+const PV_PROTECTION = 'kubernetes.io/pv-protection';
+const REQUEUE_MS = 100;
 
-export interface Usage {
+export interface ClaimUsage {
   /** Whether a pod uses a claim. */
   inUse(namespace: string, claim: string): boolean;
 }
 
 /** Removes a finalizer, ignoring NotFound and conflicts. */
-export async function dropFinalizer(
+export async function removeStorageFinalizer(
   kube: KubeClient,
-  object: Claim | Volume,
+  object: SimClaim | SimVolume,
   finalizer: string,
   key: { apiVersion: string; kind: string },
 ): Promise<void> {
@@ -43,28 +43,32 @@ export async function dropFinalizer(
 }
 
 /** Creates the agent, which also reports which claims are in use. */
-export function createClaimAgent(at: Surroundings): Agent & Usage {
-  const { own, log } = at;
-  const pods = createPods(at, () => deployments);
-  const claimQueue = createQueue({
+export function createClaimAgent(context: SimAgentContext): SimAgent & ClaimUsage {
+  const { own, log } = context;
+  const pods = createPods(context, () => deployments);
+  const claimQueue = createSimWorkQueue({
     name: 'claim',
     log,
-    handle: (key) => lookAtClaim(at, volumes, pods, key),
+    handle: (key) => reconcileClaim(context, volumes, pods, key),
   });
-  const volumeQueue = createQueue({ name: 'volume', log, handle: (key) => lookAtVolume(at, claims, key) });
-  const deployments = createCache<Deployment>({
-    ...KINDS.deployment,
+  const volumeQueue = createSimWorkQueue({
+    name: 'volume',
+    log,
+    handle: (key) => reconcileVolume(context, claims, key),
+  });
+  const deployments = createSimCache<SimDeployment>({
+    ...SIM_KINDS.deployment,
     kube: own,
     log,
     onKey: (key) => {
       pods.changed(key);
-      const { namespace } = partsOf(key);
+      const { namespace } = splitCacheKey(key);
       for (const { metadata } of claims.list())
         if (metadata.namespace === namespace) claimQueue.add(`${metadata.namespace}/${metadata.name}`);
     },
   });
-  const claims = createCache<Claim>({
-    ...KINDS.claim,
+  const claims = createSimCache<SimClaim>({
+    ...SIM_KINDS.claim,
     kube: own,
     log,
     onKey: (key) => {
@@ -74,13 +78,13 @@ export function createClaimAgent(at: Surroundings): Agent & Usage {
           volumeQueue.add(`/${metadata.name}`);
     },
   });
-  const volumes = createCache<Volume>({
-    ...KINDS.volume,
+  const volumes = createSimCache<SimVolume>({
+    ...SIM_KINDS.volume,
     kube: own,
     log,
     onKey: (key) => {
       volumeQueue.add(key);
-      const { claimRef } = volumes.get(undefined, partsOf(key).name)?.spec ?? {};
+      const { claimRef } = volumes.get(undefined, splitCacheKey(key).name)?.spec ?? {};
       if (claimRef !== undefined) claimQueue.add(`${claimRef.namespace}/${claimRef.name}`);
     },
   });
@@ -97,96 +101,101 @@ export function createClaimAgent(at: Surroundings): Agent & Usage {
 }
 
 /** Simulates the pods of workloads. Each one periodically appends a line to each of its volumes. */
-function createPods(at: Surroundings, deployments: () => Cache<Deployment>) {
-  const { knobs, storage } = at;
+function createPods(context: SimAgentContext, deployments: () => SimCache<SimDeployment>) {
+  const { settings, storage } = context;
   /** By claim, the time until which the pods of a deleted workload keep running. */
   const stopping = new Map<string, number>();
   const before = new Map<string, string[]>();
-  const running = (): Deployment[] => deployments().list().filter(isRunning);
-  const usedBy = ({ metadata, spec, ...rest }: Deployment): string[] =>
-    claimsOf({ metadata, spec, ...rest }).map((claim) => `${metadata.namespace}/${claim}`);
+  const running = (): SimDeployment[] => deployments().list().filter(isRunning);
+  const usedBy = ({ metadata, spec, ...rest }: SimDeployment): string[] =>
+    claimNamesOf({ metadata, spec, ...rest }).map((claim) => `${metadata.namespace}/${claim}`);
   return {
     inUse: (namespace: string, claim: string): boolean => {
       const key = `${namespace}/${claim}`;
       return (stopping.get(key) ?? 0) > Date.now() || running().some((one) => usedBy(one).includes(key));
     },
     changed(key: string): void {
-      const { namespace, name } = partsOf(key);
+      const { namespace, name } = splitCacheKey(key);
       const deployment = deployments().get(namespace, name);
       const uses = deployment !== undefined && isRunning(deployment) ? usedBy(deployment) : [];
       for (const claim of before.get(key) ?? [])
-        if (!uses.includes(claim)) stopping.set(claim, Date.now() + knobs.now.podStop);
+        if (!uses.includes(claim)) stopping.set(claim, Date.now() + settings.now.podStop);
       before.set(key, uses);
     },
-    async run(signal: AbortSignal, claims: Cache<Claim>, volumes: Cache<Volume>): Promise<void> {
+    async run(signal: AbortSignal, claims: SimCache<SimClaim>, volumes: SimCache<SimVolume>): Promise<void> {
       /**
        * Claims whose pods have started. A running pod continues while its claim is terminating, but a new pod does not
        * start.
        */
-      const begun = new Set<string>();
+      const started = new Set<string>();
       while (!signal.aborted) {
         const wanted = new Set([
           ...running().flatMap(usedBy),
-          ...[...stopping].flatMap(([key, until]) => (until > Date.now() && begun.has(key) ? [key] : [])),
+          ...[...stopping].flatMap(([key, until]) => (until > Date.now() && started.has(key) ? [key] : [])),
         ]);
-        for (const key of begun) if (!wanted.has(key)) begun.delete(key);
+        for (const key of started) if (!wanted.has(key)) started.delete(key);
         await Promise.all(
           [...wanted].map(async (key) => {
-            const { namespace, name } = partsOf(key);
+            const { namespace, name } = splitCacheKey(key);
             const claim = claims.get(namespace, name);
             if (claim?.status?.phase !== 'Bound') return;
-            if (claim.metadata.deletionTimestamp !== undefined && !begun.has(key)) return;
+            if (claim.metadata.deletionTimestamp !== undefined && !started.has(key)) return;
             const handle = volumes.get(undefined, claim.spec.volumeName ?? '')?.spec.csi?.volumeHandle;
             if (handle === undefined) return;
-            begun.add(key);
+            started.add(key);
             await storage.append(handle);
           }),
         );
-        await new Promise((resolve) => setTimeout(resolve, Math.max(knobs.now.write, 10)));
+        await new Promise((resolve) => setTimeout(resolve, Math.max(settings.now.write, 10)));
       }
     },
   };
 }
 
-const isRunning = ({ metadata, spec }: Deployment): boolean =>
+const isRunning = ({ metadata, spec }: SimDeployment): boolean =>
   metadata.deletionTimestamp === undefined && spec.replicas !== 0;
 
-async function lookAtClaim(
-  at: Surroundings,
-  volumes: Cache<Volume>,
-  usage: Usage,
+async function reconcileClaim(
+  context: SimAgentContext,
+  volumes: SimCache<SimVolume>,
+  usage: ClaimUsage,
   key: string,
 ): Promise<number | undefined> {
-  const { own } = at;
-  const claim = await own.get<Claim>({ ...KINDS.claim, ...partsOf(key) });
+  const { own } = context;
+  const claim = await own.get<SimClaim>({ ...SIM_KINDS.claim, ...splitCacheKey(key) });
   if (claim === undefined) return undefined;
   const { namespace = '', name, deletionTimestamp, finalizers = [] } = claim.metadata;
   if (deletionTimestamp !== undefined) {
-    if (usage.inUse(namespace, name)) return LOOK_MS;
-    if (finalizers.includes(IN_USE)) await dropFinalizer(own, claim, IN_USE, KINDS.claim);
+    if (usage.inUse(namespace, name)) return REQUEUE_MS;
+    if (finalizers.includes(PVC_PROTECTION))
+      await removeStorageFinalizer(own, claim, PVC_PROTECTION, SIM_KINDS.claim);
     return undefined;
   }
-  return claim.status?.phase === 'Bound' ? undefined : bind(at, volumes, claim);
+  return claim.status?.phase === 'Bound' ? undefined : bind(context, volumes, claim);
 }
 
 /** Binds a claim to the volume reserved for it, or to a new one. */
-async function bind(at: Surroundings, volumes: Cache<Volume>, claim: Claim): Promise<number | undefined> {
-  const { own } = at;
+async function bind(
+  context: SimAgentContext,
+  volumes: SimCache<SimVolume>,
+  claim: SimClaim,
+): Promise<number | undefined> {
+  const { own } = context;
   const { namespace = '', name, uid } = claim.metadata;
   const wanted = claim.spec.volumeName;
-  const fits = ({ metadata, spec: { claimRef } }: Volume): boolean =>
+  const fits = ({ metadata, spec: { claimRef } }: SimVolume): boolean =>
     wanted === undefined
       ? claimRef?.namespace === namespace && claimRef.name === name && [undefined, uid].includes(claimRef.uid)
       : metadata.name === wanted;
   let volume = volumes.list().find(fits);
   if (volume === undefined) {
     // The claim was restored and its volume has not been yet.
-    if (wanted !== undefined) return LOOK_MS;
-    volume = await provision(at, claim);
+    if (wanted !== undefined) return REQUEUE_MS;
+    volume = await provision(context, claim);
   }
-  if (volume.metadata.deletionTimestamp !== undefined) return LOOK_MS;
-  const volumeKey = { ...KINDS.volume, name: volume.metadata.name };
-  const claimKey = { ...KINDS.claim, namespace, name };
+  if (volume.metadata.deletionTimestamp !== undefined) return REQUEUE_MS;
+  const volumeKey = { ...SIM_KINDS.volume, name: volume.metadata.name };
+  const claimKey = { ...SIM_KINDS.claim, namespace, name };
   const claimRef = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid };
   await own.patch(volumeKey, { spec: { claimRef } }, { kind: 'merge' });
   await own.patch(volumeKey, { status: { phase: 'Bound' } }, { kind: 'merge', subresource: 'status' });
@@ -197,14 +206,14 @@ async function bind(at: Surroundings, volumes: Cache<Volume>, claim: Claim): Pro
 }
 
 /** Provisions an empty volume for a claim. */
-async function provision({ own, storage }: Surroundings, claim: Claim): Promise<Volume> {
+async function provision({ own, storage }: SimAgentContext, claim: SimClaim): Promise<SimVolume> {
   const { namespace = '', name, uid = '' } = claim.metadata;
   const { storageClassName = 'regional', accessModes, resources } = claim.spec;
   const isMetro = storageClassName.startsWith(METRO_CLASS);
   const id = `${isMetro ? 'metro.' : ''}${namespace}.${name}.${uid.slice(0, 8)}`;
   await storage.create(id);
-  const volume: Volume = {
-    ...KINDS.volume,
+  const volume: SimVolume = {
+    ...SIM_KINDS.volume,
     metadata: { name: `pvc-${uid}` },
     spec: {
       accessModes,
@@ -215,32 +224,32 @@ async function provision({ own, storage }: Surroundings, claim: Claim): Promise<
         namespace: string;
         name: string;
       },
-      csi: { driver: DRIVER, volumeHandle: id },
+      csi: { driver: SIM_CSI_DRIVER, volumeHandle: id },
     },
   };
-  const present = await own.get<Volume>({ ...KINDS.volume, name: volume.metadata.name });
-  return present ?? own.create<Volume>(volume);
+  const present = await own.get<SimVolume>({ ...SIM_KINDS.volume, name: volume.metadata.name });
+  return present ?? own.create<SimVolume>(volume);
 }
 
 /** Deletes or retains a volume whose claim is gone, according to its reclaim policy. */
-async function lookAtVolume(
-  { own, storage, log }: Surroundings,
-  claims: Cache<Claim>,
+async function reconcileVolume(
+  { own, storage, log }: SimAgentContext,
+  claims: SimCache<SimClaim>,
   key: string,
 ): Promise<number | undefined> {
-  const { name } = partsOf(key);
-  const volume = await own.get<Volume>({ ...KINDS.volume, name });
+  const { name } = splitCacheKey(key);
+  const volume = await own.get<SimVolume>({ ...SIM_KINDS.volume, name });
   if (volume === undefined) return undefined;
   const { claimRef, csi, persistentVolumeReclaimPolicy: policy } = volume.spec;
   if (claimRef?.uid !== undefined) {
     const claim =
       claims.get(claimRef.namespace, claimRef.name) ??
-      (await own.get<Claim>({ ...KINDS.claim, namespace: claimRef.namespace, name: claimRef.name }));
+      (await own.get<SimClaim>({ ...SIM_KINDS.claim, namespace: claimRef.namespace, name: claimRef.name }));
     if (claim?.metadata.uid === claimRef.uid) return undefined;
     if (policy !== 'Delete') {
       if (volume.status?.phase !== 'Released')
         await own.patch(
-          { ...KINDS.volume, name },
+          { ...SIM_KINDS.volume, name },
           { status: { phase: 'Released' } },
           { kind: 'merge', subresource: 'status' },
         );
@@ -252,9 +261,10 @@ async function lookAtVolume(
       log(`volume ${name}: deleting its image ${id}`);
       await storage.remove(id);
     }
-    if (volume.metadata.deletionTimestamp === undefined) await own.delete({ ...KINDS.volume, name });
+    if (volume.metadata.deletionTimestamp === undefined) await own.delete({ ...SIM_KINDS.volume, name });
   }
-  const now = await own.get<Volume>({ ...KINDS.volume, name });
-  if (now?.metadata.deletionTimestamp !== undefined) await dropFinalizer(own, now, BOUND, KINDS.volume);
+  const now = await own.get<SimVolume>({ ...SIM_KINDS.volume, name });
+  if (now?.metadata.deletionTimestamp !== undefined)
+    await removeStorageFinalizer(own, now, PV_PROTECTION, SIM_KINDS.volume);
   return undefined;
 }

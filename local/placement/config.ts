@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
-import type { Knobs } from './knobs.js';
-import type { StoreProfile } from './s3.js';
+import type { SimSettings } from './knobs.js';
+import type { SimS3Profile } from './s3.js';
 
 /** Configuration of the process that runs a managed cluster's agents. */
-export interface AgentsConfig {
+export interface SimAgentsConfig {
   cluster: string;
   /** Paths of kubeconfig files that the test environment generated. */
   hub: string;
@@ -16,14 +16,14 @@ export interface AgentsConfig {
   volumes: string;
   /** Directory of the volumes that both clusters share (Metro). */
   shared: string;
-  stores: Record<string, StoreProfile>;
-  knobs: Partial<Knobs>;
+  stores: Record<string, SimS3Profile>;
+  knobs: Partial<SimSettings>;
   /** Interval between renewals of the cluster's Lease on the hub. */
   leaseMs: number;
 }
 
 /** Configuration of the simulator's hub process. */
-export interface HubConfig {
+export interface SimHubConfig {
   hub: string;
   port: number;
   /** A cluster is unavailable once its Lease is this old. */
@@ -31,5 +31,5 @@ export interface HubConfig {
 }
 
 /** Reads a configuration file that the test environment wrote. */
-export const readConfig = async <T>(file: string): Promise<T> =>
+export const readSimConfig = async <T>(file: string): Promise<T> =>
   JSON.parse(await readFile(file, 'utf8')) as T;

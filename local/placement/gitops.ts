@@ -6,55 +6,55 @@
 import { parseAllDocuments } from 'yaml';
 import { KubeError } from '../../kube/error.js';
 import type { KubeObject, ObjectKey, TypedObject } from '../../kube/object.js';
-import type { Agent, Surroundings } from './agent.js';
-import { createCache, partsOf } from './cache.js';
-import { KINDS, type Decision } from './kinds.js';
-import { createQueue } from './queue.js';
+import type { SimAgent, SimAgentContext } from './agent.js';
+import { createSimCache, splitCacheKey } from './cache.js';
+import { SIM_KINDS, type SimDecision } from './kinds.js';
+import { createSimWorkQueue } from './queue.js';
 
 /**
  * Label on an application's ConfigMap, set to the name of its Placement. The ConfigMap has the keys `namespace` and
  * `manifests`.
  */
-export const APPLICATION_LABEL = 'simulator.drover.dev/placement';
+export const SIM_APPLICATION_LABEL = 'simulator.drover.dev/placement';
 const PLACEMENT_LABEL = 'cluster.open-cluster-management.io/placement';
 const OWNER_LABEL = 'simulator.drover.dev/application';
 /** Annotation for objects that outlive their application, like the claims of a StatefulSet. */
 const KEEP = 'simulator.drover.dev/keep';
-const LOOK_MS = 200;
+const REQUEUE_MS = 200;
 /** Interval at which drift is repaired. */
-const HEAL_MS = 10_000;
+const RESYNC_MS = 10_000;
 
 interface Application extends KubeObject {
   data?: { namespace?: string; manifests?: string };
 }
 
-export function createGitopsAgent(at: Surroundings): Agent {
-  const { hub, link, log } = at;
+export function createGitopsAgent(context: SimAgentContext): SimAgent {
+  const { hub, link, log } = context;
   const common = { kube: hub, link, log };
-  const queue = createQueue({ name: 'application', log, handle: (key) => look(key) });
-  const applications = createCache<Application>({
+  const queue = createSimWorkQueue({ name: 'application', log, handle: (key) => reconcile(key) });
+  const applications = createSimCache<Application>({
     ...common,
-    ...KINDS.configMap,
-    labelSelector: APPLICATION_LABEL,
+    ...SIM_KINDS.configMap,
+    labelSelector: SIM_APPLICATION_LABEL,
     onKey: (key) => queue.add(key),
   });
-  const decisions = createCache<Decision>({
+  const decisions = createSimCache<SimDecision>({
     ...common,
-    ...KINDS.decision,
+    ...SIM_KINDS.decision,
     onKey: (key) => {
-      const { namespace } = partsOf(key);
+      const { namespace } = splitCacheKey(key);
       for (const { metadata } of applications.list())
         if (metadata.namespace === namespace) queue.add(`${metadata.namespace}/${metadata.name}`);
     },
   });
-  async function look(key: string): Promise<number | undefined> {
-    if (link.cut) return LOOK_MS * 5;
-    const { namespace = '', name } = partsOf(key);
+  async function reconcile(key: string): Promise<number | undefined> {
+    if (link.cut) return REQUEUE_MS * 5;
+    const { namespace = '', name } = splitCacheKey(key);
     const application = applications.get(namespace, name);
     // An application that was removed from Git stays deployed.
     if (application === undefined) return undefined;
-    const placement = application.metadata.labels?.[APPLICATION_LABEL];
-    const said = decisions
+    const placement = application.metadata.labels?.[SIM_APPLICATION_LABEL];
+    const matching = decisions
       .list()
       .filter(
         ({ metadata, status }) =>
@@ -64,11 +64,11 @@ export function createGitopsAgent(at: Surroundings): Agent {
       );
     // As with Argo CD's generator, a missing decision is not an empty one. On a restored hub, applications stay where
     // they are.
-    if (said.length === 0) return undefined;
-    const isHere = said.some(
-      ({ status }) => status?.decisions?.some(({ clusterName }) => clusterName === at.cluster) === true,
+    if (matching.length === 0) return undefined;
+    const isHere = matching.some(
+      ({ status }) => status?.decisions?.some(({ clusterName }) => clusterName === context.cluster) === true,
     );
-    return isHere ? deploy(at, application) : undeploy(at, application);
+    return isHere ? deploy(context, application) : undeploy(context, application);
   }
   return {
     run: (signal) => Promise.all([applications.run(signal), decisions.run(signal), queue.run(signal)]),
@@ -94,46 +94,50 @@ const objectsOf = ({ data, metadata }: Application): { key: ObjectKey; object: T
  * The marker on the cluster that records that the application was deployed there. Without it nothing is removed, which
  * protects objects that were already restored there.
  */
-const markOf = ({ metadata }: Application): ObjectKey => ({
-  ...KINDS.configMap,
+const markerKey = ({ metadata }: Application): ObjectKey => ({
+  ...SIM_KINDS.configMap,
   namespace: 'kube-system',
   name: `application.${metadata.namespace}.${metadata.name}`,
 });
 
-async function deploy({ own }: Surroundings, application: Application): Promise<number> {
-  const { apiVersion, kind, ...place } = markOf(application);
+async function deploy({ own }: SimAgentContext, application: Application): Promise<number> {
+  const { apiVersion, kind, ...place } = markerKey(application);
   if ((await own.get({ apiVersion, kind, ...place })) === undefined)
-    await own.create({ apiVersion, kind, metadata: place }).catch(unlessThere);
+    await own.create({ apiVersion, kind, metadata: place }).catch(ignoreAlreadyExists);
   const objects = objectsOf(application);
   const namespaces = new Set(objects.map(({ object }) => object.metadata.namespace ?? 'default'));
   for (const name of namespaces)
-    if ((await own.get({ ...KINDS.namespace, name })) === undefined)
-      await own.create({ ...KINDS.namespace, metadata: { name } }).catch(unlessThere);
+    if ((await own.get({ ...SIM_KINDS.namespace, name })) === undefined)
+      await own.create({ ...SIM_KINDS.namespace, metadata: { name } }).catch(ignoreAlreadyExists);
   for (const { key, object } of objects) {
     const present = await own.get(key);
-    if (present === undefined) await own.create(object, { fieldManager: 'gitops' }).catch(unlessThere);
+    if (present === undefined)
+      await own.create(object, { fieldManager: 'gitops' }).catch(ignoreAlreadyExists);
     else if (present.metadata.labels?.[OWNER_LABEL] !== object.metadata.labels?.[OWNER_LABEL])
       await own.patch(key, { metadata: { labels: object.metadata.labels } }, { kind: 'merge' });
   }
-  return HEAL_MS;
+  return RESYNC_MS;
 }
 
-function unlessThere(error: unknown): void {
+function ignoreAlreadyExists(error: unknown): void {
   if (!(error instanceof KubeError && error.reason === 'AlreadyExists')) throw error;
 }
 
-async function undeploy({ own, knobs }: Surroundings, application: Application): Promise<number | undefined> {
-  const mark = markOf(application);
-  if ((await own.get(mark)) === undefined) return undefined;
-  let left = 0;
+async function undeploy(
+  { own, settings }: SimAgentContext,
+  application: Application,
+): Promise<number | undefined> {
+  const marker = markerKey(application);
+  if ((await own.get(marker)) === undefined) return undefined;
+  let remaining = 0;
   for (const { key } of objectsOf(application)) {
     const present = await own.get(key);
     if (present === undefined || present.metadata.annotations?.[KEEP] !== undefined) continue;
-    if (key.kind === KINDS.claim.kind && knobs.now.keepPvcs) continue;
-    left += 1;
+    if (key.kind === SIM_KINDS.claim.kind && settings.now.keepPvcs) continue;
+    remaining += 1;
     if (present.metadata.deletionTimestamp === undefined) await own.delete(key);
   }
-  if (left > 0) return LOOK_MS;
-  await own.delete(mark);
+  if (remaining > 0) return REQUEUE_MS;
+  await own.delete(marker);
   return undefined;
 }

@@ -1,20 +1,23 @@
 import { stringify } from 'yaml';
 import type { TypedObject } from '../../kube/object.js';
-import type { StoreProfile } from './s3.js';
+import type { SimS3Profile } from './s3.js';
 
-export const RAMEN_NAMESPACE = 'ramen-system';
+export const SIM_RAMEN_NAMESPACE = 'ramen-system';
 
-export const profileOf = (cluster: string): string => `s3-${cluster}`;
+export const s3ProfileNameOf = (cluster: string): string => `s3-${cluster}`;
 
 /** Builds the hub objects for a test environment's managed clusters, in the order in which to apply them. */
-export function hubObjects(clusters: readonly string[], stores: Record<string, StoreProfile>): TypedObject[] {
+export function buildSimHubObjects(
+  clusters: readonly string[],
+  stores: Record<string, SimS3Profile>,
+): TypedObject[] {
   const namespace = (name: string): TypedObject => ({
     apiVersion: 'v1',
     kind: 'Namespace',
     metadata: { name },
   });
   return [
-    namespace(RAMEN_NAMESPACE),
+    namespace(SIM_RAMEN_NAMESPACE),
     ...clusters.flatMap((name): TypedObject[] => [
       namespace(name),
       {
@@ -27,17 +30,17 @@ export function hubObjects(clusters: readonly string[], stores: Record<string, S
     ...Object.entries(stores).map(([name, { accessKey, secretKey }]): TypedObject => ({
       apiVersion: 'v1',
       kind: 'Secret',
-      metadata: { name, namespace: RAMEN_NAMESPACE },
+      metadata: { name, namespace: SIM_RAMEN_NAMESPACE },
       stringData: { AWS_ACCESS_KEY_ID: accessKey, AWS_SECRET_ACCESS_KEY: secretKey },
     })),
-    settings(stores),
+    buildRamenConfigMap(stores),
   ];
 }
 
-const settings = (stores: Record<string, StoreProfile>): TypedObject => ({
+const buildRamenConfigMap = (stores: Record<string, SimS3Profile>): TypedObject => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
-  metadata: { name: 'ramen-hub-operator-config', namespace: RAMEN_NAMESPACE },
+  metadata: { name: 'ramen-hub-operator-config', namespace: SIM_RAMEN_NAMESPACE },
   data: {
     'ramen_manager_config.yaml': stringify({
       apiVersion: 'ramendr.openshift.io/v1alpha1',
@@ -50,7 +53,7 @@ const settings = (stores: Record<string, StoreProfile>): TypedObject => ({
         s3Bucket: bucket,
         s3CompatibleEndpoint: endpoint,
         s3Region: region,
-        s3SecretRef: { name, namespace: RAMEN_NAMESPACE },
+        s3SecretRef: { name, namespace: SIM_RAMEN_NAMESPACE },
       })),
     }),
   },

@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../kube/object.js';
 
 /** The kinds that the simulated agents use, with their upstream names. */
-export const KINDS = {
+export const SIM_KINDS = {
   work: { apiVersion: 'work.open-cluster-management.io/v1', kind: 'ManifestWork' },
   appliedWork: { apiVersion: 'work.open-cluster-management.io/v1', kind: 'AppliedManifestWork' },
   view: { apiVersion: 'view.open-cluster-management.io/v1beta1', kind: 'ManagedClusterView' },
@@ -19,7 +19,7 @@ export const KINDS = {
   namespace: { apiVersion: 'v1', kind: 'Namespace' },
 } as const;
 
-export interface Condition {
+export interface SimCondition {
   type: string;
   status: 'True' | 'False' | 'Unknown';
   reason: string;
@@ -29,10 +29,10 @@ export interface Condition {
 }
 
 /** Sets a condition like the Kubernetes helper does: the transition time changes only when the status changes. */
-export function setCondition(
-  conditions: Condition[],
-  next: Omit<Condition, 'lastTransitionTime'>,
-): Condition[] {
+export function setSimCondition(
+  conditions: SimCondition[],
+  next: Omit<SimCondition, 'lastTransitionTime'>,
+): SimCondition[] {
   const before = conditions.find(({ type }) => type === next.type);
   const lastTransitionTime =
     before?.status === next.status
@@ -44,20 +44,25 @@ export function setCondition(
     : conditions.map((condition) => (condition === before ? set : condition));
 }
 
-export const conditionOf = (conditions: Condition[] | undefined, type: string): Condition | undefined =>
-  conditions?.find((condition) => condition.type === type);
+export const findSimCondition = (
+  conditions: SimCondition[] | undefined,
+  type: string,
+): SimCondition | undefined => conditions?.find((condition) => condition.type === type);
 
 /** The fields of a ManifestWork that the agents read. */
-export interface ManifestWork extends KubeObject {
+export interface SimManifestWork extends KubeObject {
   spec?: {
     workload?: { manifests?: (KubeObject | null)[] };
     deleteOption?: { propagationPolicy?: string };
   };
-  status?: { conditions?: Condition[]; resourceStatus?: { manifests?: { conditions?: Condition[] }[] } };
+  status?: {
+    conditions?: SimCondition[];
+    resourceStatus?: { manifests?: { conditions?: SimCondition[] }[] };
+  };
 }
 
 /** A ManagedClusterView. */
-export interface View extends KubeObject {
+export interface SimView extends KubeObject {
   spec?: {
     scope?: {
       apiGroup?: string;
@@ -69,16 +74,16 @@ export interface View extends KubeObject {
       updateIntervalSeconds?: number;
     };
   };
-  status?: { conditions?: Condition[]; result?: unknown };
+  status?: { conditions?: SimCondition[]; result?: unknown };
 }
 
 /** A PlacementDecision. */
-export interface Decision extends KubeObject {
+export interface SimDecision extends KubeObject {
   status?: { decisions?: { clusterName: string; reason?: string }[] };
 }
 
 /** A volume's entry in a VRG's status. */
-export interface ProtectedPvc {
+export interface SimProtectedPvc {
   name: string;
   namespace: string;
   protectedByVolSync: boolean;
@@ -86,15 +91,15 @@ export interface ProtectedPvc {
   storageID: { id: string; modes?: string[] };
   replicationID: { id: string; modes?: string[] };
   storageClassName?: string;
-  conditions: Condition[];
+  conditions: SimCondition[];
   lastSyncTime?: string;
 }
 
 /** A VolumeReplicationGroup. */
-export interface Vrg extends KubeObject {
+export interface SimVrg extends KubeObject {
   spec: {
     replicationState: 'primary' | 'secondary';
-    pvcSelector?: Selector;
+    pvcSelector?: SimLabelSelector;
     s3Profiles?: string[];
     action?: string;
     dryRun?: boolean;
@@ -104,14 +109,14 @@ export interface Vrg extends KubeObject {
     async?: { schedulingInterval?: string };
     sync?: object;
   };
-  status?: VrgStatus;
+  status?: SimVrgStatus;
 }
 
-export interface VrgStatus {
+export interface SimVrgStatus {
   state?: string;
   observedGeneration?: number;
-  conditions?: Condition[];
-  protectedPVCs?: ProtectedPvc[];
+  conditions?: SimCondition[];
+  protectedPVCs?: SimProtectedPvc[];
   prepareForFinalSyncComplete?: boolean;
   finalSyncComplete?: boolean;
   lastUpdateTime?: string;
@@ -121,12 +126,15 @@ export interface VrgStatus {
   kubeObjectProtection?: object;
 }
 
-export interface Selector {
+export interface SimLabelSelector {
   matchLabels?: Record<string, string>;
   matchExpressions?: { key: string; operator: string; values?: string[] }[];
 }
 
-export function selects(selector: Selector | undefined, labels: Record<string, string> = {}): boolean {
+export function matchesSimSelector(
+  selector: SimLabelSelector | undefined,
+  labels: Record<string, string> = {},
+): boolean {
   const equal = Object.entries(selector?.matchLabels ?? {}).every(([key, value]) => labels[key] === value);
   return (
     equal &&
@@ -149,13 +157,13 @@ export function selects(selector: Selector | undefined, labels: Record<string, s
 }
 
 /** A PersistentVolumeClaim. */
-export interface Claim extends KubeObject {
+export interface SimClaim extends KubeObject {
   spec: { volumeName?: string; storageClassName?: string; [field: string]: unknown };
   status?: { phase?: string };
 }
 
 /** A PersistentVolume. */
-export interface Volume extends KubeObject {
+export interface SimVolume extends KubeObject {
   spec: {
     persistentVolumeReclaimPolicy?: string;
     csi?: { driver: string; volumeHandle: string };
@@ -165,7 +173,7 @@ export interface Volume extends KubeObject {
   status?: { phase?: string };
 }
 
-export interface Deployment extends KubeObject {
+export interface SimDeployment extends KubeObject {
   spec: {
     replicas?: number;
     template?: {
@@ -174,7 +182,7 @@ export interface Deployment extends KubeObject {
   };
 }
 
-export const claimsOf = ({ spec }: Deployment): string[] =>
+export const claimNamesOf = ({ spec }: SimDeployment): string[] =>
   (spec.template?.spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) =>
     claim === undefined ? [] : [claim.claimName],
   );

@@ -1,5 +1,5 @@
 /** The settings that a test can change on a simulated managed cluster. All times are in milliseconds. */
-export interface Knobs {
+export interface SimSettings {
   /** Cuts the connection to the hub in both directions. */
   partition: boolean;
   /** Cuts the connection between the two clusters' storage. */
@@ -50,7 +50,7 @@ export interface Knobs {
 }
 
 /** A healthy cluster without delays. */
-export const DEFAULT_KNOBS: Knobs = {
+export const DEFAULT_SIM_SETTINGS: SimSettings = {
   partition: false,
   storagePartition: false,
   timeScale: 1,
@@ -87,30 +87,30 @@ export const DEFAULT_KNOBS: Knobs = {
  *
  * @throws Error for an unknown setting or a value of the wrong type
  */
-export function turn(knobs: Knobs, changes: Record<string, unknown>): Knobs {
+export function mergeSimSettings(settings: SimSettings, changes: Record<string, unknown>): SimSettings {
   for (const [name, value] of Object.entries(changes)) {
-    const known = (DEFAULT_KNOBS as unknown as Record<string, unknown>)[name];
+    const known = (DEFAULT_SIM_SETTINGS as unknown as Record<string, unknown>)[name];
     if (known === undefined) throw new Error(`unknown setting ${name}`);
     if (typeof value !== typeof known) throw new Error(`setting ${name} must be a ${typeof known}`);
   }
-  return { ...knobs, ...changes };
+  return { ...settings, ...changes };
 }
 
 /** Holds the settings of a process and notifies listeners of changes. */
-export class KnobBoard {
-  #settings: Knobs;
+export class SimSettingsHolder {
+  #settings: SimSettings;
   readonly #listeners = new Set<() => void>();
 
-  constructor(initial: Knobs) {
+  constructor(initial: SimSettings) {
     this.#settings = initial;
   }
 
-  get now(): Knobs {
+  get now(): SimSettings {
     return this.#settings;
   }
 
-  change(changes: Record<string, unknown>): Knobs {
-    this.#settings = turn(this.#settings, changes);
+  change(changes: Record<string, unknown>): SimSettings {
+    this.#settings = mergeSimSettings(this.#settings, changes);
     for (const listener of this.#listeners) listener();
     return this.#settings;
   }

@@ -2,10 +2,10 @@
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
-import type { Agent, Surroundings } from './agent.js';
-import { createCache, partsOf } from './cache.js';
-import { conditionOf, KINDS, setCondition, type Condition } from './kinds.js';
-import { createQueue } from './queue.js';
+import type { SimAgent, SimAgentContext } from './agent.js';
+import { createSimCache, splitCacheKey } from './cache.js';
+import { findSimCondition, SIM_KINDS, setSimCondition, type SimCondition } from './kinds.js';
+import { createSimWorkQueue } from './queue.js';
 
 const NAME = 'managed-cluster-lease';
 const TYPE = 'ManagedClusterConditionAvailable';
@@ -14,20 +14,20 @@ const TYPE = 'ManagedClusterConditionAvailable';
 const microTime = (): string => new Date().toISOString().replace('Z', '000Z');
 
 /** Creates the agent that renews the Lease. */
-export function createLeaseAgent(at: Surroundings): Agent {
-  const { cluster, hub, own, link, knobs, log, config } = at;
-  const key = { ...KINDS.lease, namespace: cluster, name: NAME };
-  const queue = createQueue({
+export function createLeaseAgent(context: SimAgentContext): SimAgent {
+  const { cluster, hub, own, link, settings, log, config } = context;
+  const key = { ...SIM_KINDS.lease, namespace: cluster, name: NAME };
+  const queue = createSimWorkQueue({
     name: 'lease',
     log,
     handle: async () => {
-      if (link.cut || knobs.now.leaseDead) return config.leaseMs;
+      if (link.cut || settings.now.leaseDead) return config.leaseMs;
       // A real agent goes down with its own cluster.
       await own.text({ method: 'GET', path: '/readyz', timeoutMs: 2000 }, 100);
       const spec = { holderIdentity: cluster, renewTime: microTime() };
       await hub.patch(key, { spec }, { kind: 'merge' }).catch(async (error: unknown) => {
         if (!(error instanceof KubeError) || error.code !== 404) throw error;
-        await hub.create({ ...KINDS.lease, metadata: { name: NAME, namespace: cluster }, spec });
+        await hub.create({ ...SIM_KINDS.lease, metadata: { name: NAME, namespace: cluster }, spec });
       });
       return config.leaseMs;
     },
@@ -41,7 +41,7 @@ export function createLeaseAgent(at: Surroundings): Agent {
 }
 
 interface ManagedCluster extends KubeObject {
-  status?: { conditions?: Condition[] };
+  status?: { conditions?: SimCondition[] };
 }
 
 interface Lease extends KubeObject {
@@ -53,35 +53,38 @@ export function createLeaseController(options: {
   hub: KubeClient;
   log: (line: string) => void;
   leaseMs: number;
-}): Agent {
+}): SimAgent {
   const { hub, log, leaseMs } = options;
-  const queue = createQueue({
+  const queue = createSimWorkQueue({
     name: 'managed cluster',
     log,
     handle: async (key) => {
-      const { name } = partsOf(key);
+      const { name } = splitCacheKey(key);
       const cluster = clusters.get(undefined, name);
       if (cluster === undefined) return undefined;
-      const lease = await hub.get<Lease>({ ...KINDS.lease, namespace: name, name: NAME });
+      const lease = await hub.get<Lease>({ ...SIM_KINDS.lease, namespace: name, name: NAME });
       const age = Date.now() - Date.parse(lease?.spec?.renewTime ?? '1970-01-01T00:00:00Z');
       const isAlive = age < leaseMs;
-      const conditions = setCondition(cluster.status?.conditions ?? [], {
+      const conditions = setSimCondition(cluster.status?.conditions ?? [], {
         type: TYPE,
         status: isAlive ? 'True' : 'Unknown',
         reason: isAlive ? 'ManagedClusterAvailable' : 'ManagedClusterLeaseUpdateStopped',
         message: isAlive ? 'Managed cluster is available' : 'Registration agent stopped updating its lease.',
       });
-      if (conditionOf(cluster.status?.conditions, TYPE)?.status !== conditionOf(conditions, TYPE)?.status)
+      if (
+        findSimCondition(cluster.status?.conditions, TYPE)?.status !==
+        findSimCondition(conditions, TYPE)?.status
+      )
         await hub.patch(
-          { ...KINDS.managedCluster, name },
+          { ...SIM_KINDS.managedCluster, name },
           { status: { conditions } },
           { kind: 'merge', subresource: 'status' },
         );
       return Math.min(500, leaseMs / 4);
     },
   });
-  const clusters = createCache<ManagedCluster>({
-    ...KINDS.managedCluster,
+  const clusters = createSimCache<ManagedCluster>({
+    ...SIM_KINDS.managedCluster,
     kube: hub,
     log,
     onKey: (key) => queue.add(key),

@@ -1,4 +1,4 @@
-import { runAgents, runHub } from './run.js';
+import { runSimAgents, runSimHub } from './run.js';
 
 const [, , role, file] = process.argv;
 if ((role !== 'agents' && role !== 'hub') || file === undefined) {
@@ -10,5 +10,7 @@ process.stdout.on('error', () => undefined);
 const controller = new AbortController();
 for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => controller.abort());
 const log = (line: string): void => void process.stdout.write(`${new Date().toISOString()} ${line}\n`);
-await (role === 'agents' ? runAgents(file, controller.signal, log) : runHub(file, controller.signal, log));
+await (role === 'agents'
+  ? runSimAgents(file, controller.signal, log)
+  : runSimHub(file, controller.signal, log));
 process.exit(0);

@@ -1,13 +1,13 @@
 /** Simulates the storage side of MaintenanceMode and NetworkFence during a failover. */
 import type { KubeObject } from '../../kube/object.js';
-import { Delays, type Agent, type Surroundings } from './agent.js';
-import { createCache, partsOf } from './cache.js';
-import { KINDS, setCondition, type Condition } from './kinds.js';
-import { createQueue } from './queue.js';
+import { DelayTracker, type SimAgent, type SimAgentContext } from './agent.js';
+import { createSimCache, splitCacheKey } from './cache.js';
+import { SIM_KINDS, setSimCondition, type SimCondition } from './kinds.js';
+import { createSimWorkQueue } from './queue.js';
 
 interface Mode extends KubeObject {
   spec?: { modes?: string[]; targetID?: string; storageProvisioner?: string };
-  status?: { conditions?: Condition[]; state?: string };
+  status?: { conditions?: SimCondition[]; state?: string };
 }
 
 interface Fence extends KubeObject {
@@ -16,22 +16,22 @@ interface Fence extends KubeObject {
 }
 
 /** Creates the agent that activates requested maintenance modes. */
-export function createModeAgent(at: Surroundings): Agent {
-  const { own, knobs, log } = at;
-  const delays = new Delays();
-  const queue = createQueue({
+export function createModeAgent(context: SimAgentContext): SimAgent {
+  const { own, settings, log } = context;
+  const delays = new DelayTracker();
+  const queue = createSimWorkQueue({
     name: 'maintenance mode',
     log,
     handle: async (key) => {
-      const { name } = partsOf(key);
+      const { name } = splitCacheKey(key);
       const mode = modes.get(undefined, name);
-      if (mode === undefined || knobs.now.modeNever) return mode === undefined ? undefined : 500;
+      if (mode === undefined || settings.now.modeNever) return mode === undefined ? undefined : 500;
       const { generation = 0, uid } = mode.metadata;
-      const left = delays.left(`${uid}/${generation}`, knobs.now.modeDelay);
-      const isDone = left === 0;
+      const remainingMs = delays.remainingMs(`${uid}/${generation}`, settings.now.modeDelay);
+      const isDone = remainingMs === 0;
       const state = isDone ? 'Completed' : 'Progressing';
-      if (mode.status?.state === state) return isDone ? undefined : left;
-      const conditions = setCondition(mode.status?.conditions ?? [], {
+      if (mode.status?.state === state) return isDone ? undefined : remainingMs;
+      const conditions = setSimCondition(mode.status?.conditions ?? [], {
         type: 'FailoverActivated',
         status: isDone ? 'True' : 'False',
         reason: isDone ? 'MaintenanceModeCompleted' : 'MaintenanceModeProgressing',
@@ -41,11 +41,11 @@ export function createModeAgent(at: Surroundings): Agent {
         observedGeneration: generation,
       });
       const status = { state, observedGeneration: generation, conditions };
-      await own.patch({ ...KINDS.mode, name }, { status }, { kind: 'merge', subresource: 'status' });
-      return isDone ? undefined : left;
+      await own.patch({ ...SIM_KINDS.mode, name }, { status }, { kind: 'merge', subresource: 'status' });
+      return isDone ? undefined : remainingMs;
     },
   });
-  const modes = createCache<Mode>({ ...KINDS.mode, kube: own, log, onKey: (key) => queue.add(key) });
+  const modes = createSimCache<Mode>({ ...SIM_KINDS.mode, kube: own, log, onKey: (key) => queue.add(key) });
   return { run: (signal) => Promise.all([modes.run(signal), queue.run(signal)]) };
 }
 
@@ -55,18 +55,21 @@ const FENCE_NAME = /^network-fence-(.+)$/;
  * Creates the agent that fences a cluster off from the shared storage. The cluster's name comes from the NetworkFence's
  * name.
  */
-export function createFenceAgent(at: Surroundings): Agent {
-  const { own, knobs, storage, log } = at;
-  const delays = new Delays();
-  const queue = createQueue({
+export function createFenceAgent(context: SimAgentContext): SimAgent {
+  const { own, settings, storage, log } = context;
+  const delays = new DelayTracker();
+  const queue = createSimWorkQueue({
     name: 'network fence',
     log,
     handle: async (key) => {
-      const { name } = partsOf(key);
+      const { name } = splitCacheKey(key);
       const fence = fences.get(undefined, name);
-      if (fence === undefined || knobs.now.fenceNever) return fence === undefined ? undefined : 500;
-      const left = delays.left(`${fence.metadata.uid}/${fence.metadata.generation}`, knobs.now.fenceDelay);
-      if (left > 0) return left;
+      if (fence === undefined || settings.now.fenceNever) return fence === undefined ? undefined : 500;
+      const remainingMs = delays.remainingMs(
+        `${fence.metadata.uid}/${fence.metadata.generation}`,
+        settings.now.fenceDelay,
+      );
+      if (remainingMs > 0) return remainingMs;
       const cluster = FENCE_NAME.exec(name)?.[1];
       const { fenceState = 'Fenced' } = fence.spec ?? {};
       if (cluster !== undefined) await storage.fence(cluster, fenceState === 'Fenced');
@@ -74,10 +77,15 @@ export function createFenceAgent(at: Surroundings): Agent {
         fenceState === 'Fenced' ? 'fencing operation successful' : 'unfencing operation successful';
       const status = { result: 'Succeeded', message };
       if (fence.status?.message !== message)
-        await own.patch({ ...KINDS.fence, name }, { status }, { kind: 'merge', subresource: 'status' });
+        await own.patch({ ...SIM_KINDS.fence, name }, { status }, { kind: 'merge', subresource: 'status' });
       return undefined;
     },
   });
-  const fences = createCache<Fence>({ ...KINDS.fence, kube: own, log, onKey: (key) => queue.add(key) });
+  const fences = createSimCache<Fence>({
+    ...SIM_KINDS.fence,
+    kube: own,
+    log,
+    onKey: (key) => queue.add(key),
+  });
   return { run: (signal) => Promise.all([fences.run(signal), queue.run(signal)]) };
 }

@@ -3,14 +3,21 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { errorMessage } from '../../api/core/errors.js';
 import { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
-import type { Surroundings } from './agent.js';
-import { dropFinalizer } from './claims.js';
-import { KINDS, selects, type Claim, type Volume, type Vrg } from './kinds.js';
-import { deleteAll, getObject, listKeys, putObject, StoreError, type StoreProfile } from './s3.js';
+import type { SimAgentContext } from './agent.js';
+import { removeStorageFinalizer } from './claims.js';
+import { SIM_KINDS, matchesSimSelector, type SimClaim, type SimVolume, type SimVrg } from './kinds.js';
+import {
+  deleteSimS3Prefix,
+  getSimS3Object,
+  listSimS3Keys,
+  putSimS3Object,
+  SimS3Error,
+  type SimS3Profile,
+} from './s3.js';
 
 const PREFIX = 'volumereplicationgroups.ramendr.openshift.io';
 /** Finalizer on a claim that a VRG protects. */
-export const CLAIM_FINALIZER = `${PREFIX}/pvc-vr-protection`;
+export const VRG_CLAIM_FINALIZER = `${PREFIX}/pvc-vr-protection`;
 /** On a claim: it and its volume have been uploaded to the stores and are not uploaded again. */
 const ARCHIVED = `${PREFIX}/vr-archived`;
 /** On a volume: its reclaim policy was changed so that it is not deleted with its claim. */
@@ -20,14 +27,14 @@ const RESTORED = `${PREFIX}/ramen-restore`;
 const NO_STORE = 'NoS3';
 
 /** A claim that a VRG selects, with its volume. */
-export interface Selected {
-  claim: Claim;
-  volume: Volume | undefined;
+export interface SelectedClaim {
+  claim: SimClaim;
+  volume: SimVolume | undefined;
   /** ID of the storage image that holds the volume's data. */
   image: string | undefined;
 }
 
-const keysOf = ({ metadata }: Vrg) => {
+const storeKeysOf = ({ metadata }: SimVrg) => {
   const root = `${metadata.namespace}/${metadata.name}/`;
   return {
     root,
@@ -37,18 +44,20 @@ const keysOf = ({ metadata }: Vrg) => {
   };
 };
 
-export async function selectedBy({ own }: Surroundings, vrg: Vrg): Promise<Selected[]> {
+export async function listSelectedClaims({ own }: SimAgentContext, vrg: SimVrg): Promise<SelectedClaim[]> {
   const { protectedNamespaces = [], pvcSelector } = vrg.spec;
   const namespaces =
     protectedNamespaces.length > 0 ? protectedNamespaces : [vrg.metadata.namespace ?? 'default'];
-  const lists = await Promise.all(namespaces.map((namespace) => own.list<Claim>(KINDS.claim, { namespace })));
+  const lists = await Promise.all(
+    namespaces.map((namespace) => own.list<SimClaim>(SIM_KINDS.claim, { namespace })),
+  );
   const claims = lists
     .flatMap(({ items }) => items)
-    .filter(({ metadata }) => selects(pvcSelector, metadata.labels));
+    .filter(({ metadata }) => matchesSimSelector(pvcSelector, metadata.labels));
   return Promise.all(
     claims.map(async (claim) => {
       const name = claim.spec.volumeName;
-      const volume = name === undefined ? undefined : await own.get<Volume>({ ...KINDS.volume, name });
+      const volume = name === undefined ? undefined : await own.get<SimVolume>({ ...SIM_KINDS.volume, name });
       return { claim, volume, image: volume?.spec.csi?.volumeHandle };
     }),
   );
@@ -56,12 +65,12 @@ export async function selectedBy({ own }: Surroundings, vrg: Vrg): Promise<Selec
 
 /** Resolves a VRG's S3 profiles. An unknown profile is treated as unreachable. */
 function storesOf(
-  { config, knobs }: Surroundings,
-  vrg: Vrg,
-): { name: string; profile: StoreProfile | undefined }[] {
+  { config, settings }: SimAgentContext,
+  vrg: SimVrg,
+): { name: string; profile: SimS3Profile | undefined }[] {
   return (vrg.spec.s3Profiles ?? [])
     .filter((name) => name !== NO_STORE)
-    .map((name) => ({ name, profile: knobs.now.storesFrozen ? undefined : config.stores[name] }));
+    .map((name) => ({ name, profile: settings.now.storesFrozen ? undefined : config.stores[name] }));
 }
 
 /**
@@ -70,35 +79,35 @@ function storesOf(
  *
  * @returns the error message, or undefined on success
  */
-export async function protect(
-  at: Surroundings,
-  vrg: Vrg,
-  { claim, volume }: Selected,
+export async function protectClaim(
+  context: SimAgentContext,
+  vrg: SimVrg,
+  { claim, volume }: SelectedClaim,
 ): Promise<string | undefined> {
-  const { own } = at;
+  const { own } = context;
   if (volume === undefined) return 'the claim is not bound';
   const { namespace = '', name, finalizers = [], annotations = {} } = claim.metadata;
-  if (!finalizers.includes(CLAIM_FINALIZER)) {
+  if (!finalizers.includes(VRG_CLAIM_FINALIZER)) {
     const metadata = {
       resourceVersion: claim.metadata.resourceVersion,
-      finalizers: [...finalizers, CLAIM_FINALIZER],
+      finalizers: [...finalizers, VRG_CLAIM_FINALIZER],
     };
-    await own.patch({ ...KINDS.claim, namespace, name }, { metadata }, { kind: 'merge' });
+    await own.patch({ ...SIM_KINDS.claim, namespace, name }, { metadata }, { kind: 'merge' });
   }
-  await retain(at, volume, true);
+  await setRetained(context, volume, true);
   if (vrg.spec.dryRun === true || annotations[ARCHIVED] !== undefined) return undefined;
-  const keys = keysOf(vrg);
-  for (const { name: store, profile } of storesOf(at, vrg)) {
+  const keys = storeKeysOf(vrg);
+  for (const { name: store, profile } of storesOf(context, vrg)) {
     if (profile === undefined) return `s3 profile ${store} cannot be reached`;
     try {
-      await putObject(profile, keys.volumes + volume.metadata.name, pack(volume));
-      await putObject(profile, `${keys.claims}${namespace}/${name}`, pack(claim));
+      await putSimS3Object(profile, keys.volumes + volume.metadata.name, pack(volume));
+      await putSimS3Object(profile, `${keys.claims}${namespace}/${name}`, pack(claim));
     } catch (error) {
       return `s3 profile ${store}: ${errorMessage(error)}`;
     }
   }
   await own.patch(
-    { ...KINDS.claim, namespace, name },
+    { ...SIM_KINDS.claim, namespace, name },
     { metadata: { annotations: { [ARCHIVED]: `archiveV1-${volume.metadata.generation ?? 1}` } } },
     { kind: 'merge' },
   );
@@ -106,13 +115,13 @@ export async function protect(
 }
 
 /** Sets whether a volume is retained when its claim is deleted. */
-async function retain({ own }: Surroundings, volume: Volume, isHeld: boolean): Promise<void> {
-  const wanted = isHeld ? 'Retain' : 'Delete';
+async function setRetained({ own }: SimAgentContext, volume: SimVolume, isRetained: boolean): Promise<void> {
+  const wanted = isRetained ? 'Retain' : 'Delete';
   if (volume.spec.persistentVolumeReclaimPolicy === wanted) return;
   await own.patch(
-    { ...KINDS.volume, name: volume.metadata.name },
+    { ...SIM_KINDS.volume, name: volume.metadata.name },
     {
-      metadata: { annotations: { [RETAINED]: isHeld ? 'Retained' : null } },
+      metadata: { annotations: { [RETAINED]: isRetained ? 'Retained' : null } },
       spec: { persistentVolumeReclaimPolicy: wanted },
     },
     { kind: 'merge' },
@@ -123,50 +132,60 @@ async function retain({ own }: Surroundings, volume: Volume, isHeld: boolean): P
  * Releases a claim and its volume for deletion. Whether the data is deleted depends on whether the image is primary
  * here.
  */
-export async function release(at: Surroundings, { spec }: Vrg, { claim, volume }: Selected): Promise<void> {
+export async function releaseClaim(
+  context: SimAgentContext,
+  { spec }: SimVrg,
+  { claim, volume }: SelectedClaim,
+): Promise<void> {
   // On shared storage, a secondary's volume is the primary's volume, so it stays retained.
-  const isPeers = spec.sync !== undefined && spec.replicationState !== 'primary';
-  if (volume !== undefined && !isPeers) await retain(at, volume, false);
-  await dropFinalizer(at.own, claim, CLAIM_FINALIZER, KINDS.claim);
+  const belongsToPeer = spec.sync !== undefined && spec.replicationState !== 'primary';
+  if (volume !== undefined && !belongsToPeer) await setRetained(context, volume, false);
+  await removeStorageFinalizer(context.own, claim, VRG_CLAIM_FINALIZER, SIM_KINDS.claim);
 }
 
 /**
  * Handles a claim that was deleted while its VRG is primary and no final sync is requested. Its protection ends and its
  * data is lost.
  */
-export async function unprotect(at: Surroundings, vrg: Vrg, selected: Selected): Promise<void> {
+export async function unprotectClaim(
+  context: SimAgentContext,
+  vrg: SimVrg,
+  selected: SelectedClaim,
+): Promise<void> {
   const { claim, volume, image } = selected;
-  const keys = keysOf(vrg);
-  at.log(`claim ${claim.metadata.namespace}/${claim.metadata.name} was deleted while primary: unprotected`);
-  for (const { profile } of storesOf(at, vrg)) {
+  const keys = storeKeysOf(vrg);
+  context.log(
+    `claim ${claim.metadata.namespace}/${claim.metadata.name} was deleted while primary: unprotected`,
+  );
+  for (const { profile } of storesOf(context, vrg)) {
     if (profile === undefined) continue;
     if (volume !== undefined)
-      await deleteAll(profile, keys.volumes + volume.metadata.name).catch(() => undefined);
+      await deleteSimS3Prefix(profile, keys.volumes + volume.metadata.name).catch(() => undefined);
     const key = `${keys.claims}${claim.metadata.namespace}/${claim.metadata.name}`;
-    await deleteAll(profile, key).catch(() => undefined);
+    await deleteSimS3Prefix(profile, key).catch(() => undefined);
   }
-  if (image !== undefined) await at.storage.stopMirror(image);
-  await release(at, vrg, selected);
+  if (image !== undefined) await context.storage.stopMirror(image);
+  await releaseClaim(context, vrg, selected);
 }
 
-export type Restored = { kind: 'restored'; count: number } | { kind: 'failed'; message: string };
+export type ClaimRestoreResult = { kind: 'restored'; count: number } | { kind: 'failed'; message: string };
 
 /** Restores the volumes and claims from the first store that responds, even if that store is empty. */
-export async function restore(at: Surroundings, vrg: Vrg): Promise<Restored> {
+export async function restoreClaims(context: SimAgentContext, vrg: SimVrg): Promise<ClaimRestoreResult> {
   const { s3Profiles = [] } = vrg.spec;
   if (s3Profiles.length === 0 || s3Profiles.includes(NO_STORE)) return { kind: 'restored', count: 0 };
-  const keys = keysOf(vrg);
+  const keys = storeKeysOf(vrg);
   const failures: string[] = [];
-  for (const { name, profile } of storesOf(at, vrg)) {
+  for (const { name, profile } of storesOf(context, vrg)) {
     try {
-      if (profile === undefined) throw new StoreError('cannot be reached');
-      const volumes = await download<Volume>(profile, keys.volumes);
-      const claims = await download<Claim>(profile, keys.claims);
+      if (profile === undefined) throw new SimS3Error('cannot be reached');
+      const volumes = await download<SimVolume>(profile, keys.volumes);
+      const claims = await download<SimClaim>(profile, keys.claims);
       for (const volume of volumes) {
-        await create(at, bareVolume(volume));
-        if (vrg.spec.sync !== undefined) await unbindReleased(at, volume.metadata.name);
+        await createIfAbsent(context, toRestoredVolume(volume));
+        if (vrg.spec.sync !== undefined) await unbindReleased(context, volume.metadata.name);
       }
-      for (const claim of claims) await create(at, bareClaim(claim));
+      for (const claim of claims) await createIfAbsent(context, toRestoredClaim(claim));
       return { kind: 'restored', count: volumes.length + claims.length };
     } catch (error) {
       failures.push(`${name}: ${errorMessage(error)}`);
@@ -175,24 +194,24 @@ export async function restore(at: Surroundings, vrg: Vrg): Promise<Restored> {
   return { kind: 'failed', message: failures.join('; ') };
 }
 
-const download = async <T>(profile: StoreProfile, prefix: string): Promise<T[]> => {
+const download = async <T>(profile: SimS3Profile, prefix: string): Promise<T[]> => {
   const found: T[] = [];
-  for (const key of await listKeys(profile, prefix)) {
-    const content = await getObject(profile, key);
+  for (const key of await listSimS3Keys(profile, prefix)) {
+    const content = await getSimS3Object(profile, key);
     if (content !== undefined) found.push(JSON.parse(gunzipSync(content).toString('utf8')) as T);
   }
   return found;
 };
 
 /** Makes a shared volume claimable again after it was retained when the application moved away. */
-async function unbindReleased({ own }: Surroundings, name: string): Promise<void> {
-  const key = { ...KINDS.volume, name };
-  if ((await own.get<Volume>(key))?.status?.phase === 'Released')
+async function unbindReleased({ own }: SimAgentContext, name: string): Promise<void> {
+  const key = { ...SIM_KINDS.volume, name };
+  if ((await own.get<SimVolume>(key))?.status?.phase === 'Released')
     await own.patch(key, { spec: { claimRef: { uid: null, resourceVersion: null } } }, { kind: 'merge' });
 }
 
 /** An existing object counts as restored. */
-async function create({ own }: Surroundings, object: KubeObject): Promise<void> {
+async function createIfAbsent({ own }: SimAgentContext, object: KubeObject): Promise<void> {
   try {
     await own.create(object, { fieldManager: 'vrg-agent' });
   } catch (error) {
@@ -200,7 +219,7 @@ async function create({ own }: Surroundings, object: KubeObject): Promise<void> 
   }
 }
 
-const without = (annotations: Record<string, string> = {}): Record<string, string> => ({
+const restoredAnnotations = (annotations: Record<string, string> = {}): Record<string, string> => ({
   ...Object.fromEntries(
     Object.entries(annotations).filter(
       ([key]) => !key.startsWith(PREFIX) && !key.startsWith('pv.kubernetes.io/'),
@@ -209,26 +228,26 @@ const without = (annotations: Record<string, string> = {}): Record<string, strin
   [RESTORED]: 'True',
 });
 
-function bareVolume({ metadata, spec }: Volume): KubeObject {
+function toRestoredVolume({ metadata, spec }: SimVolume): KubeObject {
   const { namespace = '', name = '' } = spec.claimRef ?? {};
   return {
-    ...KINDS.volume,
+    ...SIM_KINDS.volume,
     metadata: {
       name: metadata.name,
       labels: metadata.labels ?? {},
-      annotations: without(metadata.annotations),
+      annotations: restoredAnnotations(metadata.annotations),
     },
     spec: { ...spec, claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name } },
   };
 }
 
-const bareClaim = ({ metadata, spec }: Claim): KubeObject => ({
-  ...KINDS.claim,
+const toRestoredClaim = ({ metadata, spec }: SimClaim): KubeObject => ({
+  ...SIM_KINDS.claim,
   metadata: {
     name: metadata.name,
     namespace: metadata.namespace ?? 'default',
     labels: metadata.labels ?? {},
-    annotations: without(metadata.annotations),
+    annotations: restoredAnnotations(metadata.annotations),
   },
   spec,
 });
@@ -236,11 +255,11 @@ const bareClaim = ({ metadata, spec }: Claim): KubeObject => ({
 const pack = (object: KubeObject): Buffer => gzipSync(JSON.stringify(object));
 
 /** Uploads a VRG to each of its stores, skipping unreachable ones. Returns the first error message. */
-export async function archiveVrg(at: Surroundings, vrg: Vrg): Promise<string | undefined> {
+export async function archiveVrg(context: SimAgentContext, vrg: SimVrg): Promise<string | undefined> {
   const failures = await Promise.all(
-    storesOf(at, vrg).map(async ({ name, profile }) => {
+    storesOf(context, vrg).map(async ({ name, profile }) => {
       if (profile === undefined) return `s3 profile ${name} cannot be reached`;
-      return putObject(profile, keysOf(vrg).vrg, pack(vrg)).then(
+      return putSimS3Object(profile, storeKeysOf(vrg).vrg, pack(vrg)).then(
         () => undefined,
         (error: unknown) => `s3 profile ${name}: ${errorMessage(error)}`,
       );
@@ -253,11 +272,11 @@ export async function archiveVrg(at: Surroundings, vrg: Vrg): Promise<string | u
  * When a primary VRG is deleted, removes everything under its prefix from its stores, regardless of which cluster wrote
  * it.
  */
-export async function emptyStores(at: Surroundings, vrg: Vrg): Promise<void> {
-  for (const { name, profile } of storesOf(at, vrg)) {
+export async function deleteVrgFromStores(context: SimAgentContext, vrg: SimVrg): Promise<void> {
+  for (const { name, profile } of storesOf(context, vrg)) {
     if (profile === undefined) continue;
-    await deleteAll(profile, keysOf(vrg).root).catch((error: unknown) =>
-      at.log(`s3 profile ${name}: cannot delete ${keysOf(vrg).root}: ${errorMessage(error)}`),
+    await deleteSimS3Prefix(profile, storeKeysOf(vrg).root).catch((error: unknown) =>
+      context.log(`s3 profile ${name}: cannot delete ${storeKeysOf(vrg).root}: ${errorMessage(error)}`),
     );
   }
 }

@@ -2,51 +2,51 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
 
 /** A work queue of keys. Different keys are processed concurrently, but the same key never is. */
-export interface KeyQueue {
+export interface SimWorkQueue {
   add(key: string): void;
   /** Resolves once the signal has aborted and no key is being processed. */
   run(signal: AbortSignal): Promise<void>;
 }
 
-const FAILED_MS = 500;
+const RETRY_MS = 500;
 
 /**
  * Creates a controller-style work queue.
  *
  * @param options.handle reconciles one key and returns the requeue delay in milliseconds, if any
  */
-export function createQueue(options: {
+export function createSimWorkQueue(options: {
   name: string;
   handle: (key: string) => Promise<number | undefined>;
   log: (line: string) => void;
   workers?: number;
-}): KeyQueue {
+}): SimWorkQueue {
   const { name, handle, log, workers = 8 } = options;
   const due = new Set<string>();
   const busy = new Set<string>();
-  const again = new Map<string, NodeJS.Timeout>();
+  const requeueTimers = new Map<string, NodeJS.Timeout>();
   let wake: () => void = () => undefined;
   const add = (key: string): void => {
-    clearTimeout(again.get(key));
-    again.delete(key);
+    clearTimeout(requeueTimers.get(key));
+    requeueTimers.delete(key);
     due.add(key);
     wake();
   };
-  const look = async (key: string): Promise<void> => {
+  const processKey = async (key: string): Promise<void> => {
     busy.add(key);
-    let after: number | undefined;
+    let requeueMs: number | undefined;
     try {
-      after = await handle(key);
+      requeueMs = await handle(key);
     } catch (error) {
       log(`${name} ${key}: ${errorMessage(error)}`);
-      after = FAILED_MS;
+      requeueMs = RETRY_MS;
     }
     busy.delete(key);
-    if (after !== undefined && !due.has(key)) {
-      clearTimeout(again.get(key));
-      again.set(
+    if (requeueMs !== undefined && !due.has(key)) {
+      clearTimeout(requeueTimers.get(key));
+      requeueTimers.set(
         key,
-        setTimeout(() => add(key), Math.max(after, 1)),
+        setTimeout(() => add(key), Math.max(requeueMs, 1)),
       );
     }
     wake();
@@ -61,11 +61,11 @@ export function createQueue(options: {
           if (busy.size >= workers) break;
           if (busy.has(key)) continue;
           due.delete(key);
-          void look(key);
+          void processKey(key);
         }
         await woken;
       }
-      for (const timer of again.values()) clearTimeout(timer);
+      for (const timer of requeueTimers.values()) clearTimeout(timer);
       while (busy.size > 0) await sleep(20);
     },
   };

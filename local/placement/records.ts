@@ -2,21 +2,21 @@ import { existsSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { dataPaths, type DataPaths } from '../paths.js';
-import { readState, writeJson, type ProcessRecord, type State } from '../state.js';
+import { readState, writeJson, type ProcessRecord, type LocalState } from '../state.js';
 
 /** The simulated managed clusters of the test environment. */
-export const SITES = ['east', 'west'] as const;
+export const SIM_CLUSTERS = ['east', 'west'] as const;
 
 /** The data directory of a managed cluster, inside its hub's. */
-export const siteDir = (hub: DataPaths, name: string): string => join(hub.root, 'clusters', name);
+export const simClusterDir = (hub: DataPaths, name: string): string => join(hub.root, 'clusters', name);
 
 /** Whether a data directory has managed clusters that are running, or that died without being shut down. */
-export async function hasStand(hub: DataPaths): Promise<boolean> {
-  const records = await standRecords(hub);
+export async function hasSimClusters(hub: DataPaths): Promise<boolean> {
+  const records = await listSimClusterProcesses(hub);
   return records.length > 0;
 }
 
-export interface SiteAddress {
+export interface SimClusterAddress {
   name: string;
   kubeconfig: string;
   /** URL at which the cluster's simulator settings are read and changed. */
@@ -24,10 +24,10 @@ export interface SiteAddress {
 }
 
 /** Lists the running managed clusters of a data directory. */
-export async function siteAddresses(hub: DataPaths): Promise<SiteAddress[]> {
+export async function listSimClusterAddresses(hub: DataPaths): Promise<SimClusterAddress[]> {
   const found = await Promise.all(
-    SITES.map(async (name): Promise<SiteAddress[]> => {
-      const paths = dataPaths(siteDir(hub, name));
+    SIM_CLUSTERS.map(async (name): Promise<SimClusterAddress[]> => {
+      const paths = dataPaths(simClusterDir(hub, name));
       const { processes, ports } = (await readState(paths.state)) ?? {};
       if (processes?.agents === undefined) return [];
       return [{ name, kubeconfig: paths.kubeconfig, knobs: `http://127.0.0.1:${ports?.agents}/knobs` }];
@@ -37,15 +37,17 @@ export async function siteAddresses(hub: DataPaths): Promise<SiteAddress[]> {
 }
 
 /** Lists the processes of all managed clusters of a data directory. */
-export async function standRecords(hub: DataPaths): Promise<ProcessRecord[]> {
-  const states = await Promise.all(SITES.map((name) => readState(dataPaths(siteDir(hub, name)).state)));
+export async function listSimClusterProcesses(hub: DataPaths): Promise<ProcessRecord[]> {
+  const states = await Promise.all(
+    SIM_CLUSTERS.map((name) => readState(dataPaths(simClusterDir(hub, name)).state)),
+  );
   return states.flatMap((state) => Object.values(state?.processes ?? {}));
 }
 
 /** Stops the managed clusters of a data directory by calling `stop`, and deletes their data if they are ephemeral. */
-export async function stopStand(
+export async function stopSimClusters(
   hub: DataPaths,
-  stop: (processes: State['processes'], site: string) => Promise<unknown>,
+  stop: (processes: LocalState['processes'], site: string) => Promise<unknown>,
 ): Promise<void> {
   const folder = join(hub.root, 'clusters');
   if (!existsSync(folder)) return;
@@ -56,7 +58,7 @@ export async function stopStand(
       const state = await readState(paths.state);
       if (state === undefined) return;
       await stop(state.processes, name);
-      await writeJson(paths.state, { ...state, processes: {} } satisfies State);
+      await writeJson(paths.state, { ...state, processes: {} } satisfies LocalState);
       isEphemeral.push(state.mode.ephemeral);
     }),
   );

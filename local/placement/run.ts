@@ -3,87 +3,87 @@
  * behavior of the Open Cluster Management and Ramen agents on a managed cluster, and its effect on data, is modeled on
  * those projects' sources alone, so that a misconception in Drover is not repeated here.
  */
-import { openOwnCluster } from '../open-cluster.js';
-import type { Agent, Surroundings } from './agent.js';
-import type { Link } from './cache.js';
+import { openEmbeddedCluster } from '../open-cluster.js';
+import type { SimAgent, SimAgentContext } from './agent.js';
+import type { HubLink } from './cache.js';
 import { createClaimAgent } from './claims.js';
-import { readConfig, type AgentsConfig, type HubConfig } from './config.js';
+import { readSimConfig, type SimAgentsConfig, type SimHubConfig } from './config.js';
 import { createGitopsAgent } from './gitops.js';
-import { DEFAULT_KNOBS, KnobBoard, turn } from './knobs.js';
+import { DEFAULT_SIM_SETTINGS, SimSettingsHolder, mergeSimSettings } from './knobs.js';
 import { createLeaseAgent, createLeaseController } from './lease.js';
 import { createFenceAgent, createModeAgent } from './modes.js';
-import { serve } from './server.js';
+import { startSimServer } from './server.js';
 import { createViewAgent } from './view.js';
-import { Storage } from './volumes.js';
+import { SimStorage } from './volumes.js';
 import { createVrgAgent } from './vrg.js';
 import { createWorkAgent } from './work.js';
 
 /** Runs the simulator's hub process until the signal aborts. */
-export async function runHub(
+export async function runSimHub(
   configFile: string,
   signal: AbortSignal,
-  log: Surroundings['log'],
+  log: SimAgentContext['log'],
 ): Promise<void> {
-  const { hub, port, leaseMs } = await readConfig<HubConfig>(configFile);
-  const agent = createLeaseController({ hub: await openOwnCluster(hub), log, leaseMs });
-  await serve(port, new KnobBoard(DEFAULT_KNOBS));
+  const { hub, port, leaseMs } = await readSimConfig<SimHubConfig>(configFile);
+  const agent = createLeaseController({ hub: await openEmbeddedCluster(hub), log, leaseMs });
+  await startSimServer(port, new SimSettingsHolder(DEFAULT_SIM_SETTINGS));
   await agent.run(signal);
 }
 
 /** Runs all agents of a managed cluster until the signal aborts. */
-export async function runAgents(
+export async function runSimAgents(
   configFile: string,
   signal: AbortSignal,
-  log: Surroundings['log'],
+  log: SimAgentContext['log'],
 ): Promise<void> {
-  const config = await readConfig<AgentsConfig>(configFile);
-  const knobs = new KnobBoard(turn(DEFAULT_KNOBS, config.knobs));
+  const config = await readSimConfig<SimAgentsConfig>(configFile);
+  const settings = new SimSettingsHolder(mergeSimSettings(DEFAULT_SIM_SETTINGS, config.knobs));
   const { cluster, peer, volumes: folder, shared } = config;
-  let nudge: (image: string) => void = () => undefined;
-  const storage = await Storage.open({
+  let enqueueVrgs: (image: string) => void = () => undefined;
+  const storage = await SimStorage.open({
     cluster,
     folder,
     shared,
     peer,
-    knobs,
+    settings,
     log,
-    onChange: (image) => nudge(image),
+    onChange: (image) => enqueueVrgs(image),
   });
-  const at: Surroundings = {
+  const context: SimAgentContext = {
     config,
     cluster,
-    own: await openOwnCluster(config.own),
-    hub: await openOwnCluster(config.hub),
-    link: linkOf(knobs),
-    knobs,
+    own: await openEmbeddedCluster(config.own),
+    hub: await openEmbeddedCluster(config.hub),
+    link: createHubLink(settings),
+    settings,
     storage,
     log,
   };
-  const claims = createClaimAgent(at);
-  const vrgs = createVrgAgent(at, claims);
-  nudge = vrgs.nudge;
-  const agents: Agent[] = [
+  const claims = createClaimAgent(context);
+  const vrgs = createVrgAgent(context, claims);
+  enqueueVrgs = vrgs.enqueueVrgs;
+  const agents: SimAgent[] = [
     storage,
     claims,
     vrgs,
-    createWorkAgent(at),
-    createViewAgent(at),
-    createLeaseAgent(at),
-    createGitopsAgent(at),
-    createModeAgent(at),
-    createFenceAgent(at),
+    createWorkAgent(context),
+    createViewAgent(context),
+    createLeaseAgent(context),
+    createGitopsAgent(context),
+    createModeAgent(context),
+    createFenceAgent(context),
   ];
-  await serve(config.port, knobs, storage);
+  await startSimServer(config.port, settings, storage);
   await Promise.all(agents.map((agent) => agent.run(signal)));
 }
 
 /** The link to the hub, which the `partition` setting cuts. */
-const linkOf = (knobs: KnobBoard): Link => ({
+const createHubLink = (settings: SimSettingsHolder): HubLink => ({
   get cut() {
-    return knobs.now.partition;
+    return settings.now.partition;
   },
   onCut: (listener) =>
-    knobs.onChange(() => {
-      if (knobs.now.partition) listener();
+    settings.onChange(() => {
+      if (settings.now.partition) listener();
     }),
 });

@@ -1,7 +1,7 @@
 import { createHash, createHmac } from 'node:crypto';
 
 /** Connection details of an S3 store, as the agents see them. */
-export interface StoreProfile {
+export interface SimS3Profile {
   endpoint: string;
   bucket: string;
   region: string;
@@ -9,7 +9,7 @@ export interface StoreProfile {
   secretKey: string;
 }
 
-export interface StoreAnswer {
+export interface SimS3Response {
   status: number;
   body: Buffer;
 }
@@ -26,8 +26,8 @@ const encode = (text: string): string =>
  *
  * @param key the object's key; empty for the bucket itself
  */
-export async function askStore(
-  profile: StoreProfile,
+export async function sendSimS3Request(
+  profile: SimS3Profile,
   request: {
     method: 'GET' | 'PUT' | 'HEAD' | 'DELETE';
     key?: string;
@@ -35,7 +35,7 @@ export async function askStore(
     body?: Buffer;
   },
   timeoutMs = 5000,
-): Promise<StoreAnswer> {
+): Promise<SimS3Response> {
   const { method, key = '', query = {}, body } = request;
   const { host } = new URL(profile.endpoint);
   const path = ['', profile.bucket, ...(key === '' ? [] : key.split('/'))].map(encode).join('/');
@@ -68,37 +68,37 @@ export async function askStore(
 }
 
 /** An unexpected response from an S3 store. */
-export class StoreError extends Error {
+export class SimS3Error extends Error {
   override readonly name = 'StoreError';
 }
 
-const refuse = (what: string, { status, body }: StoreAnswer): never => {
+const throwUnexpected = (what: string, { status, body }: SimS3Response): never => {
   const code = /<Code>([^<]*)<\/Code>/.exec(body.toString('utf8'))?.[1];
-  throw new StoreError(`${what}: the store returned ${status}${code === undefined ? '' : ` ${code}`}`);
+  throw new SimS3Error(`${what}: the store returned ${status}${code === undefined ? '' : ` ${code}`}`);
 };
 
-export async function putObject(profile: StoreProfile, key: string, body: Buffer): Promise<void> {
-  const answer = await askStore(profile, { method: 'PUT', key, body });
-  if (answer.status !== 200) refuse(`writing ${key}`, answer);
+export async function putSimS3Object(profile: SimS3Profile, key: string, body: Buffer): Promise<void> {
+  const response = await sendSimS3Request(profile, { method: 'PUT', key, body });
+  if (response.status !== 200) throwUnexpected(`writing ${key}`, response);
 }
 
 /** Returns undefined if the object does not exist. */
-export async function getObject(profile: StoreProfile, key: string): Promise<Buffer | undefined> {
-  const answer = await askStore(profile, { method: 'GET', key });
-  if (answer.status === 404 && answer.body.includes('NoSuchKey')) return undefined;
-  return answer.status === 200 ? answer.body : refuse(`reading ${key}`, answer);
+export async function getSimS3Object(profile: SimS3Profile, key: string): Promise<Buffer | undefined> {
+  const response = await sendSimS3Request(profile, { method: 'GET', key });
+  if (response.status === 404 && response.body.includes('NoSuchKey')) return undefined;
+  return response.status === 200 ? response.body : throwUnexpected(`reading ${key}`, response);
 }
 
 /** Lists the keys with a prefix. Reads only the first page of 1000 keys, which is enough for tests. */
-export async function listKeys(profile: StoreProfile, prefix: string): Promise<string[]> {
-  const answer = await askStore(profile, { method: 'GET', query: { 'list-type': '2', prefix } });
-  if (answer.status !== 200) refuse(`listing ${prefix}`, answer);
-  return [...answer.body.toString('utf8').matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, key]) => key ?? '');
+export async function listSimS3Keys(profile: SimS3Profile, prefix: string): Promise<string[]> {
+  const response = await sendSimS3Request(profile, { method: 'GET', query: { 'list-type': '2', prefix } });
+  if (response.status !== 200) throwUnexpected(`listing ${prefix}`, response);
+  return [...response.body.toString('utf8').matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, key]) => key ?? '');
 }
 
-export async function deleteAll(profile: StoreProfile, prefix: string): Promise<void> {
-  for (const key of await listKeys(profile, prefix)) {
-    const answer = await askStore(profile, { method: 'DELETE', key });
-    if (answer.status >= 300 && answer.status !== 404) refuse(`deleting ${key}`, answer);
+export async function deleteSimS3Prefix(profile: SimS3Profile, prefix: string): Promise<void> {
+  for (const key of await listSimS3Keys(profile, prefix)) {
+    const response = await sendSimS3Request(profile, { method: 'DELETE', key });
+    if (response.status >= 300 && response.status !== 404) throwUnexpected(`deleting ${key}`, response);
   }
 }

@@ -1,14 +1,14 @@
 /** Objects that protect a sample application on the simulated clusters, for tests and benchmarks. */
 import type { KubeObject, TypedObject } from '../../kube/object.js';
-import { profileOf } from './hub-objects.js';
-import { KINDS } from './kinds.js';
-import { SITES } from './records.js';
+import { s3ProfileNameOf } from './hub-objects.js';
+import { SIM_KINDS } from './kinds.js';
+import { SIM_CLUSTERS } from './records.js';
 
 const apiVersion = 'ramendr.openshift.io/v1alpha1';
 
 /** Both DRClusters, and the policies `regional` and `metro`. */
 export const samplePolicies = (): TypedObject[] => [
-  ...SITES.map((name, index) => ({
+  ...SIM_CLUSTERS.map((name, index) => ({
     apiVersion,
     kind: 'DRCluster',
     metadata: {
@@ -18,13 +18,13 @@ export const samplePolicies = (): TypedObject[] => [
         'drcluster.ramendr.openshift.io/storage-clusterid': 'shared',
       },
     },
-    spec: { s3ProfileName: profileOf(name), cidrs: [`127.${index + 1}.0.0/16`] },
+    spec: { s3ProfileName: s3ProfileNameOf(name), cidrs: [`127.${index + 1}.0.0/16`] },
   })),
   ...Object.entries({ regional: '1m', metro: '' }).map(([name, schedulingInterval]) => ({
     apiVersion,
     kind: 'DRPolicy',
     metadata: { name },
-    spec: { drClusters: [...SITES], schedulingInterval },
+    spec: { drClusters: [...SIM_CLUSTERS], schedulingInterval },
   })),
 ];
 
@@ -34,7 +34,7 @@ export const sampleProtection = (
   spec: object = {},
 ): [placement: TypedObject, control: TypedObject] => [
   {
-    ...KINDS.placement,
+    ...SIM_KINDS.placement,
     metadata: {
       ...metadata,
       annotations: { 'cluster.open-cluster-management.io/experimental-scheduling-disable': 'true' },
@@ -56,8 +56,8 @@ export const sampleProtection = (
 ];
 
 /** The application of Placement `app`: a claim and a Deployment that uses it. */
-export const applicationOf = (namespace: string, storageClassName = 'regional'): KubeObject => ({
-  ...KINDS.configMap,
+export const sampleApplication = (namespace: string, storageClassName = 'regional'): KubeObject => ({
+  ...SIM_KINDS.configMap,
   metadata: { name: 'app', namespace, labels: { 'simulator.drover.dev/placement': 'app' } },
   data: {
     namespace,

@@ -2,27 +2,27 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { KubeClient } from '../../kube/client.js';
-import { openOwnCluster } from '../open-cluster.js';
+import { openEmbeddedCluster } from '../open-cluster.js';
 import { dataPaths } from '../paths.js';
 import { stopProcess } from '../processes.js';
-import { isAlive, readState, type ProcessName } from '../state.js';
-import { profileOf } from './hub-objects.js';
-import type { Knobs } from './knobs.js';
-import { siteDir, type SITES } from './records.js';
-import type { StoreProfile } from './s3.js';
+import { isRecordedProcessAlive, readState, type ProcessName } from '../state.js';
+import { s3ProfileNameOf } from './hub-objects.js';
+import type { SimSettings } from './knobs.js';
+import { simClusterDir, type SIM_CLUSTERS } from './records.js';
+import type { SimS3Profile } from './s3.js';
 
-export type SiteName = (typeof SITES)[number];
+export type SimClusterName = (typeof SIM_CLUSTERS)[number];
 /** The processes of a managed cluster that can be killed. */
-export type SitePart = Extract<ProcessName, 'etcd' | 'apiserver' | 's3' | 'agents'>;
+export type SimClusterProcess = Extract<ProcessName, 'etcd' | 'apiserver' | 's3' | 'agents'>;
 
-export interface SiteHandle {
-  name: SiteName;
+export interface SimClusterHandle {
+  name: SimClusterName;
   /** A client with administrator permissions. */
   kube: KubeClient;
-  store: StoreProfile;
-  knobs(changes: Partial<Knobs>): Promise<void>;
+  store: SimS3Profile;
+  updateSettings(changes: Partial<SimSettings>): Promise<void>;
   /** Kills the given processes without a graceful shutdown. The default is all of them. */
-  kill(...parts: SitePart[]): Promise<void>;
+  kill(...parts: SimClusterProcess[]): Promise<void>;
   /** Lists every image that was ever written or stored on this cluster. */
   images(): Promise<string[]>;
   /** Reads an image's content from disk, which also works while the cluster is down. */
@@ -36,17 +36,17 @@ export interface SiteHandle {
  *
  * @throws Error if the cluster was never started
  */
-export async function openSite(dataDir: string, name: SiteName): Promise<SiteHandle> {
-  const paths = dataPaths(siteDir(dataPaths(dataDir), name));
+export async function openSimCluster(dataDir: string, name: SimClusterName): Promise<SimClusterHandle> {
+  const paths = dataPaths(simClusterDir(dataPaths(dataDir), name));
   const state = async () => {
     const found = await readState(paths.state);
     if (found === undefined) throw new Error(`${name} is not up`);
     return found;
   };
   const config = JSON.parse(await readFile(join(paths.data, 'agents.json'), 'utf8')) as {
-    stores: Record<string, StoreProfile>;
+    stores: Record<string, SimS3Profile>;
   };
-  const store = config.stores[profileOf(name)];
+  const store = config.stores[s3ProfileNameOf(name)];
   if (store === undefined) throw new Error(`${name} has no store`);
   const read = async (...path: string[]): Promise<string[]> => {
     const text = await readFile(join(paths.data, 'volumes', ...path), 'utf8').catch(() => '');
@@ -54,19 +54,19 @@ export async function openSite(dataDir: string, name: SiteName): Promise<SiteHan
   };
   return {
     name,
-    kube: await openOwnCluster(paths.kubeconfig),
+    kube: await openEmbeddedCluster(paths.kubeconfig),
     store,
-    async knobs(changes) {
+    async updateSettings(changes) {
       const url = `http://127.0.0.1:${(await state()).ports.agents}/knobs`;
-      const answer = await fetch(url, { method: 'PUT', body: JSON.stringify(changes) });
-      if (!answer.ok) throw new Error(`cannot update the settings of ${name}: ${await answer.text()}`);
+      const response = await fetch(url, { method: 'PUT', body: JSON.stringify(changes) });
+      if (!response.ok) throw new Error(`cannot update the settings of ${name}: ${await response.text()}`);
     },
     async kill(...parts) {
       const { processes } = await state();
-      const all: SitePart[] = ['agents', 'apiserver', 'etcd', 's3'];
+      const all: SimClusterProcess[] = ['agents', 'apiserver', 'etcd', 's3'];
       for (const part of parts.length > 0 ? parts : all) {
         const record = processes[part];
-        if (record === undefined || !(await isAlive(record)))
+        if (record === undefined || !(await isRecordedProcessAlive(record)))
           throw new Error(`${part} of ${name} is not running`);
         await stopProcess(record, 0);
       }
@@ -82,7 +82,7 @@ export async function openSite(dataDir: string, name: SiteName): Promise<SiteHan
 }
 
 /** Returns the lines that were written but are missing from the current content. */
-export const lost = (written: string[], now: string[]): string[] => {
+export const findLostLines = (written: string[], now: string[]): string[] => {
   const present = new Set(now);
   return written.filter((line) => !present.has(line));
 };

@@ -1,22 +1,27 @@
 import { join } from 'node:path';
 import type { KubeClient } from '../../kube/client.js';
 import { packageRoot } from '../../runtime/package-root.js';
-import { answersOk } from '../answers-ok.js';
-import { applyMissingDefinitions, applyObject, readObjects } from '../apply.js';
+import { respondsOk } from '../answers-ok.js';
+import { applyMissingCrds, applyObject, readObjects } from '../apply.js';
 import type { DataPaths } from '../paths.js';
 import type { ProcessSpec } from '../processes.js';
-import { allOf, type Progress } from '../progress.js';
-import type { Runner } from '../runner.js';
-import { writeWhole } from '../state.js';
-import type { AgentsConfig, HubConfig } from './config.js';
-import { hubObjects, profileOf } from './hub-objects.js';
-import { SITES } from './records.js';
-import { layOutSite, simulator, startSite, type SiteStart } from './site.js';
+import { awaitAllOrThrow, type Progress } from '../progress.js';
+import type { ProcessRunner } from '../runner.js';
+import { writePrivateFileAtomically } from '../state.js';
+import type { SimAgentsConfig, SimHubConfig } from './config.js';
+import { buildSimHubObjects, s3ProfileNameOf } from './hub-objects.js';
+import { SIM_CLUSTERS } from './records.js';
+import {
+  prepareSimCluster,
+  simulatorScriptPath,
+  startSimCluster,
+  type SimClusterStartOptions,
+} from './site.js';
 
 /** Overrides for the placement test environment. */
-export interface PlacementOptions {
+export interface PlacementSimOptions {
   /** Initial simulator settings of every cluster's agents. */
-  knobs?: AgentsConfig['knobs'];
+  knobs?: SimAgentsConfig['knobs'];
   /**
    * Interval between renewals of a cluster's Lease (default 10 s). A cluster is unavailable after five missed renewals.
    */
@@ -31,15 +36,15 @@ const LEASE_MS = 10_000;
  *
  * @returns the processes that were started on the two clusters, such as `east: etcd`
  */
-export async function startStand(options: {
+export async function startSimClusters(options: {
   admin: KubeClient;
-  runner: Runner;
+  runner: ProcessRunner;
   paths: DataPaths;
-  programs: SiteStart['programs'];
+  programs: SimClusterStartOptions['programs'];
   ocmHubPort: number;
   progress: Progress;
   signal: AbortSignal | undefined;
-  placement: PlacementOptions;
+  placement: PlacementSimOptions;
   /** Resolves when the hub's API server is ready. */
   hubReady: Promise<unknown>;
 }): Promise<string[]> {
@@ -49,41 +54,47 @@ export async function startStand(options: {
   // The hub's ports are allocated but may not be bound yet, because most of its processes start last.
   const layout = { hub: paths, ephemeral, progress, signal };
   const reserved = Object.values(runner.state.ports);
-  const east = await layOutSite('east', { ...layout, reserved });
-  const west = await layOutSite('west', { ...layout, reserved: [...reserved, ...Object.values(east.ports)] });
+  const east = await prepareSimCluster('east', { ...layout, reserved });
+  const west = await prepareSimCluster('west', {
+    ...layout,
+    reserved: [...reserved, ...Object.values(east.ports)],
+  });
   const sites = [east, west];
-  const stores = Object.fromEntries(sites.map(({ name, store }) => [profileOf(name), store]));
+  const stores = Object.fromEntries(sites.map(({ name, store }) => [s3ProfileNameOf(name), store]));
   const shared = join(paths.root, 'clusters', 'shared');
   const common = { programs, ephemeral, hubKubeconfig: paths.kubeconfig, stores, knobs, leaseMs, shared };
-  await allOf([
-    startSite(east, { ...common, peer: west }),
-    startSite(west, { ...common, peer: east }),
+  await awaitAllOrThrow([
+    startSimCluster(east, { ...common, peer: west }),
+    startSimCluster(west, { ...common, peer: east }),
     options.hubReady.then(async () => {
-      await putIntoHub(admin, stores);
+      await applyHubObjects(admin, stores);
       await runner.ensure(await hubSpec(paths, options.ocmHubPort, leaseMs));
     }),
   ]);
   return sites.flatMap((site) => site.runner.started.map((name) => `${site.name}: ${name}`));
 }
 
-async function putIntoHub(admin: KubeClient, stores: Parameters<typeof hubObjects>[1]): Promise<void> {
+async function applyHubObjects(
+  admin: KubeClient,
+  stores: Parameters<typeof buildSimHubObjects>[1],
+): Promise<void> {
   const root = join(packageRoot(), 'local', 'placement', 'crds', 'hub');
   const ramen = join(packageRoot(), 'deploy', 'crds', 'placement');
-  await applyMissingDefinitions(admin, [...(await readObjects(root)), ...(await readObjects(ramen))]);
-  for (const object of hubObjects(SITES, stores)) await applyObject(admin, object);
+  await applyMissingCrds(admin, [...(await readObjects(root)), ...(await readObjects(ramen))]);
+  for (const object of buildSimHubObjects(SIM_CLUSTERS, stores)) await applyObject(admin, object);
 }
 
 async function hubSpec(paths: DataPaths, port: number, leaseMs: number): Promise<ProcessSpec> {
   const file = join(paths.data, 'ocm-hub.json');
-  const config: HubConfig = { hub: paths.kubeconfig, port, leaseMs: leaseMs * 5 };
-  await writeWhole(file, JSON.stringify(config, null, 2));
+  const config: SimHubConfig = { hub: paths.kubeconfig, port, leaseMs: leaseMs * 5 };
+  await writePrivateFileAtomically(file, JSON.stringify(config, null, 2));
   return {
     name: 'ocmHub',
     command: process.execPath,
-    args: ['--max-old-space-size=96', simulator(), 'hub', file],
+    args: ['--max-old-space-size=96', simulatorScriptPath(), 'hub', file],
     env: { KUBECONFIG: undefined, MALLOC_ARENA_MAX: '2' },
     log: join(paths.logs, 'ocm-hub.log'),
-    ready: () => answersOk(`http://127.0.0.1:${port}/healthz`),
+    ready: () => respondsOk(`http://127.0.0.1:${port}/healthz`),
     readyTimeoutMs: 30_000,
   };
 }

@@ -1,58 +1,59 @@
 /** The view agent (stolostron/multicloud-operators-foundation, pkg/klusterlet/view). */
 import { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
-import type { Agent, Surroundings } from './agent.js';
-import { createCache, partsOf } from './cache.js';
-import { canonical } from './canonical.js';
-import { conditionOf, KINDS, setCondition, type Condition, type View } from './kinds.js';
-import { createQueue } from './queue.js';
+import type { SimAgent, SimAgentContext } from './agent.js';
+import { createSimCache, splitCacheKey } from './cache.js';
+import { toSortedJson } from './canonical.js';
+import { findSimCondition, SIM_KINDS, setSimCondition, type SimCondition, type SimView } from './kinds.js';
+import { createSimWorkQueue } from './queue.js';
 
 const DEFAULT_INTERVAL_S = 30;
 const TYPE = 'Processing';
-type Answer = Pick<Condition, 'status' | 'reason' | 'message'> & { result?: KubeObject };
+type ViewResult = Pick<SimCondition, 'status' | 'reason' | 'message'> & { result?: KubeObject };
 
-export function createViewAgent(at: Surroundings): Agent {
-  const { cluster, hub, link, knobs, log } = at;
-  const views = createCache<View>({
-    ...KINDS.view,
+export function createViewAgent(context: SimAgentContext): SimAgent {
+  const { cluster, hub, link, settings, log } = context;
+  const views = createSimCache<SimView>({
+    ...SIM_KINDS.view,
     kube: hub,
     namespace: cluster,
     link,
     log,
     onKey: (key) => queue.add(key),
   });
-  const queue = createQueue({
+  const queue = createSimWorkQueue({
     name: 'view',
     log,
     handle: async (key) => {
-      if (link.cut || knobs.now.viewDead) return 500;
-      const view = views.get(cluster, partsOf(key).name);
+      if (link.cut || settings.now.viewDead) return 500;
+      const view = views.get(cluster, splitCacheKey(key).name);
       if (view === undefined || view.metadata.deletionTimestamp !== undefined) return undefined;
       const intervalMs = (view.spec?.scope?.updateIntervalSeconds || DEFAULT_INTERVAL_S) * 1000;
-      const before = conditionOf(view.status?.conditions, TYPE);
+      const before = findSimCondition(view.status?.conditions, TYPE);
       if (before !== undefined) {
         const age = Date.now() - Date.parse(before.lastTransitionTime);
         if (age < intervalMs) return intervalMs - age;
       }
-      if (knobs.now.viewDelay > 0) await new Promise((resolve) => setTimeout(resolve, knobs.now.viewDelay));
-      await answer(at, view);
+      if (settings.now.viewDelay > 0)
+        await new Promise((resolve) => setTimeout(resolve, settings.now.viewDelay));
+      await updateViewStatus(context, view);
       return intervalMs;
     },
   });
   return { run: (signal) => Promise.all([views.run(signal), queue.run(signal)]) };
 }
 
-async function answer({ hub, own, knobs }: Surroundings, view: View): Promise<void> {
-  const { result, ...said } = await look(own, view);
-  const conditions = setCondition(view.status?.conditions ?? [], { type: TYPE, ...said });
-  const status = spoil(knobs.now.viewMalformed, {
+async function updateViewStatus({ hub, own, settings }: SimAgentContext, view: SimView): Promise<void> {
+  const { result, ...outcome } = await fetchResource(own, view);
+  const conditions = setSimCondition(view.status?.conditions ?? [], { type: TYPE, ...outcome });
+  const status = corruptStatus(settings.now.viewMalformed, {
     conditions,
     // On failure, the previous result is kept.
     ...(result !== undefined && { result }),
   });
   if (
-    canonical(status.conditions) === canonical(view.status?.conditions) &&
-    (result === undefined || canonical(result) === canonical(view.status?.result))
+    toSortedJson(status.conditions) === toSortedJson(view.status?.conditions) &&
+    (result === undefined || toSortedJson(result) === toSortedJson(view.status?.result))
   )
     return;
   const { name, namespace = '', resourceVersion } = view.metadata;
@@ -60,7 +61,7 @@ async function answer({ hub, own, knobs }: Surroundings, view: View): Promise<vo
   await hub
     .replace(
       {
-        ...KINDS.view,
+        ...SIM_KINDS.view,
         metadata: { ...view.metadata, name, namespace, resourceVersion },
         spec: view.spec,
         status: { ...view.status, ...status },
@@ -72,9 +73,9 @@ async function answer({ hub, own, knobs }: Surroundings, view: View): Promise<vo
     });
 }
 
-async function look(own: Surroundings['own'], view: View): Promise<Answer> {
+async function fetchResource(own: SimAgentContext['own'], view: SimView): Promise<ViewResult> {
   const { apiGroup = '', version = '', kind = '', name = '', namespace } = view.spec?.scope ?? {};
-  const fail = (reason: string, why: string): Answer => ({
+  const fail = (reason: string, why: string): ViewResult => ({
     status: 'False',
     reason,
     message: `failed to get resource with err: ${why}`,
@@ -109,10 +110,10 @@ async function look(own: Surroundings['own'], view: View): Promise<Answer> {
 }
 
 /** Makes a view's status malformed, for fault injection. */
-function spoil(
-  how: Surroundings['knobs']['now']['viewMalformed'],
-  status: { conditions: Condition[]; result?: KubeObject },
-): { conditions: Condition[]; result?: KubeObject } {
+function corruptStatus(
+  how: SimAgentContext['settings']['now']['viewMalformed'],
+  status: { conditions: SimCondition[]; result?: KubeObject },
+): { conditions: SimCondition[]; result?: KubeObject } {
   const [first] = status.conditions;
   switch (how) {
     case 'no':

@@ -7,10 +7,10 @@ import { existsSync } from 'node:fs';
 import { appendFile, mkdir, open, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '../../api/core/errors.js';
-import type { KnobBoard } from './knobs.js';
+import type { SimSettingsHolder } from './knobs.js';
 
 /** The metadata of an image. Stored in `state.json`. */
-export interface ImageState {
+export interface SimImageState {
   id: string;
   role: 'primary' | 'secondary';
   /** The replication interval in milliseconds, before `timeScale` is applied. Null if the image is not replicated. */
@@ -28,7 +28,7 @@ export interface ImageState {
 }
 
 /** The state that a peer reports for its copy. */
-export interface PeerState {
+export interface SimPeerState {
   role: 'primary' | 'secondary';
   length: number;
   digest: string;
@@ -39,43 +39,44 @@ const isShared = (id: string): boolean => id.startsWith('metro.');
 const TICK_MS = 50;
 const PEER_TIMEOUT_MS = 2000;
 
-export interface StorageOptions {
+export interface SimStorageOptions {
   cluster: string;
   folder: string;
   /** Directory of the images that both clusters share (Metro). */
   shared: string;
   peer: string;
-  knobs: KnobBoard;
+  settings: SimSettingsHolder;
   log: (line: string) => void;
   /** Called with an image's ID after a change that the agents need to see. */
   onChange: (id: string) => void;
 }
 
 /** Stores images on disk, so that they outlive the process. */
-export class Storage {
-  readonly #options: StorageOptions;
-  readonly #images = new Map<string, ImageState>();
+export class SimStorage {
+  readonly #options: SimStorageOptions;
+  readonly #images = new Map<string, SimImageState>();
   readonly #lastTry = new Map<string, number>();
   /** Serializes the operations on each image. */
   readonly #locks = new Map<string, Promise<unknown>>();
 
-  private constructor(options: StorageOptions) {
+  private constructor(options: SimStorageOptions) {
     this.#options = options;
   }
 
   /** Loads the images in the directory. */
-  static async open(options: StorageOptions): Promise<Storage> {
-    const storage = new Storage(options);
+  static async open(options: SimStorageOptions): Promise<SimStorage> {
+    const storage = new SimStorage(options);
     await mkdir(join(options.folder, 'journal'), { recursive: true });
     await mkdir(options.shared, { recursive: true });
     for (const id of await readdir(options.folder)) {
       const file = join(options.folder, id, 'state.json');
-      if (existsSync(file)) storage.#images.set(id, JSON.parse(await readFile(file, 'utf8')) as ImageState);
+      if (existsSync(file))
+        storage.#images.set(id, JSON.parse(await readFile(file, 'utf8')) as SimImageState);
     }
     return storage;
   }
 
-  get(id: string): Readonly<ImageState> | undefined {
+  get(id: string): Readonly<SimImageState> | undefined {
     return isShared(id) && existsSync(this.#logOf(id)) ? sharedImage(id) : this.#images.get(id);
   }
 
@@ -89,7 +90,7 @@ export class Storage {
     return this.#locked(id, async () => {
       if (this.get(id) !== undefined) return;
       if (isShared(id)) await appendFile(this.#logOf(id), '');
-      else await this.#save({ ...fresh(id), role: 'primary' }, Buffer.alloc(0));
+      else await this.#save({ ...initialState(id), role: 'primary' }, Buffer.alloc(0));
     });
   }
 
@@ -142,7 +143,7 @@ export class Storage {
    */
   demote(id: string, resync: boolean): Promise<void> {
     return this.#change(id, (image) => {
-      const demoted: ImageState =
+      const demoted: SimImageState =
         image.role === 'secondary' ? image : { ...image, role: 'secondary', inSync: false, problem: null };
       return resync && !demoted.inSync ? { ...demoted, resyncAsked: true } : demoted;
     });
@@ -181,7 +182,7 @@ export class Storage {
   }
 
   /** Returns an image's state to the peer, or undefined if the image does not exist. */
-  async answerPeer(id: string): Promise<PeerState | undefined> {
+  async describeForPeer(id: string): Promise<SimPeerState | undefined> {
     const image = this.#images.get(id);
     if (image === undefined) return undefined;
     const content = await this.content(id);
@@ -191,7 +192,7 @@ export class Storage {
   /** Appends data from the peer. Returns false if the data does not continue the local content. */
   receive(id: string, from: number, data: Buffer): Promise<boolean> {
     return this.#locked(id, async () => {
-      const image = this.#images.get(id) ?? { ...fresh(id), role: 'secondary' as const };
+      const image = this.#images.get(id) ?? { ...initialState(id), role: 'secondary' as const };
       const content = await this.content(id);
       if (image.role === 'primary' || content.length !== from) return false;
       await this.#save(
@@ -203,7 +204,7 @@ export class Storage {
   }
 
   /** Deletes the local copy after the peer has stopped replication, unless this copy is primary. */
-  async forget(id: string): Promise<void> {
+  async removeReplica(id: string): Promise<void> {
     if (this.#images.get(id)?.role === 'secondary') await this.remove(id);
   }
 
@@ -222,7 +223,7 @@ export class Storage {
       image.role === 'primary'
         ? image.mirrorEvery === null
           ? undefined
-          : Math.max(image.mirrorEvery * this.#options.knobs.now.timeScale, TICK_MS)
+          : Math.max(image.mirrorEvery * this.#options.settings.now.timeScale, TICK_MS)
         : image.inSync
           ? undefined
           : TICK_MS * 4;
@@ -236,7 +237,7 @@ export class Storage {
   }
 
   /** Sends the peer what it lacks. */
-  async #push(image: ImageState): Promise<void> {
+  async #push(image: SimImageState): Promise<void> {
     const { id } = image;
     const taken = new Date().toISOString().replace(/\.\d+Z/, 'Z');
     const content = await this.content(id);
@@ -261,12 +262,12 @@ export class Storage {
   }
 
   /** Copies the peer's content. During the resync, the local copy is incomplete. */
-  async #pull(image: ImageState): Promise<void> {
-    const answer = await this.#peer(`/storage/${image.id}/content`, {});
-    if (!answer.ok) throw new Error(`the peer has no image ${image.id}`);
-    const content = Buffer.from(await answer.arrayBuffer());
+  async #pull(image: SimImageState): Promise<void> {
+    const response = await this.#peer(`/storage/${image.id}/content`, {});
+    if (!response.ok) throw new Error(`the peer has no image ${image.id}`);
+    const content = Buffer.from(await response.arrayBuffer());
     const since = image.resyncSince ?? Date.now();
-    if (Date.now() - since < this.#options.knobs.now.resyncDelay) {
+    if (Date.now() - since < this.#options.settings.now.resyncDelay) {
       const half = content.subarray(0, content.lastIndexOf('\n', content.length / 2) + 1);
       await this.#save({ ...image, resyncSince: since, problem: null }, half);
       return;
@@ -277,16 +278,16 @@ export class Storage {
     );
   }
 
-  async #askPeer(id: string): Promise<PeerState | undefined> {
-    const answer = await this.#peer(`/storage/${id}`, {});
-    if (answer.status === 404) return undefined;
-    if (!answer.ok) throw new Error(`the peer returned ${answer.status}`);
-    return (await answer.json()) as PeerState;
+  async #askPeer(id: string): Promise<SimPeerState | undefined> {
+    const response = await this.#peer(`/storage/${id}`, {});
+    if (response.status === 404) return undefined;
+    if (!response.ok) throw new Error(`the peer returned ${response.status}`);
+    return (await response.json()) as SimPeerState;
   }
 
   async #peer(path: string, request: RequestInit): Promise<Response> {
-    const { peer, knobs } = this.#options;
-    if (knobs.now.storagePartition) throw new Error('the peer cannot be reached');
+    const { peer, settings } = this.#options;
+    if (settings.now.storagePartition) throw new Error('the peer cannot be reached');
     return fetch(`${peer}${path}`, { ...request, signal: AbortSignal.timeout(PEER_TIMEOUT_MS) }).catch(
       (error: unknown) => {
         throw new Error('the peer cannot be reached', { cause: error });
@@ -294,7 +295,7 @@ export class Storage {
     );
   }
 
-  #change(id: string, next: (image: ImageState) => ImageState): Promise<void> {
+  #change(id: string, next: (image: SimImageState) => SimImageState): Promise<void> {
     if (isShared(id)) return Promise.resolve();
     return this.#locked(id, async () => {
       const image = this.#images.get(id);
@@ -306,15 +307,15 @@ export class Storage {
   }
 
   /** Writes the content first, so that a reader of the state always finds the matching content. */
-  async #save(image: ImageState, content?: Buffer): Promise<void> {
+  async #save(image: SimImageState, content?: Buffer): Promise<void> {
     const folder = join(this.#options.folder, image.id);
     const before = this.#images.get(image.id);
     await mkdir(folder, { recursive: true });
-    if (content !== undefined) await writeWhole(join(folder, 'log'), content);
+    if (content !== undefined) await writeAtomically(join(folder, 'log'), content);
     const text = JSON.stringify(image);
     if (before !== undefined && text === JSON.stringify(before)) return;
     this.#images.set(image.id, image);
-    await writeWhole(join(folder, 'state.json'), text);
+    await writeAtomically(join(folder, 'state.json'), text);
     this.#options.onChange(image.id);
   }
 
@@ -333,7 +334,7 @@ export class Storage {
   }
 }
 
-const fresh = (id: string): Omit<ImageState, 'role'> => ({
+const initialState = (id: string): Omit<SimImageState, 'role'> => ({
   id,
   mirrorEvery: null,
   lastSync: null,
@@ -345,8 +346,8 @@ const fresh = (id: string): Omit<ImageState, 'role'> => ({
 });
 
 /** A shared image has a single copy, which is always in sync. */
-const sharedImage = (id: string): ImageState => ({
-  ...fresh(id),
+const sharedImage = (id: string): SimImageState => ({
+  ...initialState(id),
   role: 'primary',
   lastSync: new Date().toISOString().replace(/\.\d+Z/, 'Z'),
   inSync: true,
@@ -369,7 +370,7 @@ async function lastNumber(file: string): Promise<number> {
   }
 }
 
-async function writeWhole(file: string, content: string | Buffer): Promise<void> {
+async function writeAtomically(file: string, content: string | Buffer): Promise<void> {
   await writeFile(`${file}.tmp`, content);
   await rename(`${file}.tmp`, file);
 }

@@ -1,8 +1,14 @@
-import type { Surroundings } from './agent.js';
-import { DRIVER } from './claims.js';
-import type { ProtectedPvc, Vrg } from './kinds.js';
-import { protect, restore, selectedBy, unprotect, type Selected } from './protect.js';
-import { saidBefore, type Finding, type Looking } from './look.js';
+import type { SimAgentContext } from './agent.js';
+import { SIM_CSI_DRIVER } from './claims.js';
+import type { SimProtectedPvc, SimVrg } from './kinds.js';
+import {
+  protectClaim,
+  restoreClaims,
+  listSelectedClaims,
+  unprotectClaim,
+  type SelectedClaim,
+} from './protect.js';
+import { hasTrueCondition, type VrgReconcileResult, type VrgReconcileContext } from './look.js';
 
 const UNIT_MS: Record<string, number> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
 const BUSY_MS = 100;
@@ -10,19 +16,22 @@ const BUSY_MS = 100;
 const MODE_CLASS = 'regional-mode';
 
 /** Converts an interval such as `5m` to milliseconds. */
-const intervalOf = (text = '5m'): number =>
+const parseInterval = (text = '5m'): number =>
   Number.parseInt(text, 10) * (UNIT_MS[text.at(-1) ?? 'm'] ?? 60_000);
 
 /** Reconciles a VRG whose desired state is primary. */
-export async function lookAsPrimary(looking: Looking, vrg: Vrg): Promise<Finding> {
-  const { at, delays } = looking;
+export async function reconcilePrimaryVrg(
+  deps: VrgReconcileContext,
+  vrg: SimVrg,
+): Promise<VrgReconcileResult> {
+  const { context, delays } = deps;
   const { uid, generation } = vrg.metadata;
   const before = vrg.status ?? {};
-  const flags = flagsOf(looking, vrg);
+  const flags = finalSyncFlags(deps, vrg);
   // Restore only once for as long as the VRG stays primary.
-  if (!saidBefore(vrg, 'ClusterDataReady', 'Restored')) {
-    const left = delays.left(`restore/${uid}/${generation}`, at.knobs.now.restoreDelay);
-    const restored = left > 0 ? undefined : await restore(at, vrg);
+  if (!hasTrueCondition(vrg, 'ClusterDataReady', 'Restored')) {
+    const remainingMs = delays.remainingMs(`restore/${uid}/${generation}`, context.settings.now.restoreDelay);
+    const restored = remainingMs > 0 ? undefined : await restoreClaims(context, vrg);
     if (restored?.kind !== 'restored') {
       const message =
         restored === undefined ? 'Restoring PV cluster data' : `Failed to restore PVs: ${restored.message}`;
@@ -41,20 +50,20 @@ export async function lookAsPrimary(looking: Looking, vrg: Vrg): Promise<Finding
             message: 'Initializing VolumeReplicationGroup',
           },
         ],
-        status: { ...kept(before), ...flags, state: 'Unknown' },
-        again: left > 0 ? left : BUSY_MS * 5,
+        status: { ...retainedStatus(before), ...flags, state: 'Unknown' },
+        requeueMs: remainingMs > 0 ? remainingMs : BUSY_MS * 5,
       };
     }
   }
-  const selected = await selectedBy(at, vrg);
+  const selected = await listSelectedClaims(context, vrg);
   const problems: string[] = [];
   const failures: string[] = [];
   for (const one of selected) {
-    const outcome = await lookAtClaim(looking, vrg, one);
+    const outcome = await reconcileClaim(deps, vrg, one);
     if (outcome.problem !== undefined) problems.push(outcome.problem);
     if (outcome.failure !== undefined) failures.push(outcome.failure);
   }
-  const images = selected.flatMap(({ image }) => (image === undefined ? [] : [at.storage.get(image)]));
+  const images = selected.flatMap(({ image }) => (image === undefined ? [] : [context.storage.get(image)]));
   const syncs = images.map((image) => image?.lastSync ?? undefined);
   const isReady = problems.length === 0;
   const oldest =
@@ -106,31 +115,32 @@ export async function lookAsPrimary(looking: Looking, vrg: Vrg): Promise<Finding
     status: {
       ...flags,
       state: isReady ? 'Primary' : 'Unknown',
-      protectedPVCs: selected.map((one) => protectedPvc(at, vrg, one)),
+      protectedPVCs: selected.map((one) => buildProtectedPvc(context, vrg, one)),
       ...(oldest !== undefined && { lastGroupSyncTime: oldest, lastGroupSyncDuration: '0s' }),
       ...(oldest !== undefined && {
         lastGroupSyncBytes: images.reduce((sum, image) => sum + (image?.lastSyncBytes ?? 0), 0),
       }),
     },
-    again: isReady && failures.length === 0 && allFlagsDone(vrg, flags) ? at.knobs.now.vrgAgain : BUSY_MS,
+    requeueMs:
+      isReady && failures.length === 0 && allFlagsDone(vrg, flags) ? context.settings.now.vrgAgain : BUSY_MS,
   };
 }
 
-const kept = ({ protectedPVCs, lastGroupSyncTime }: NonNullable<Vrg['status']>) => ({
+const retainedStatus = ({ protectedPVCs, lastGroupSyncTime }: NonNullable<SimVrg['status']>) => ({
   ...(protectedPVCs !== undefined && { protectedPVCs }),
   ...(lastGroupSyncTime !== undefined && { lastGroupSyncTime }),
 });
 
 /** For replicated volumes, both flags complete immediately. They are reset only when the VRG becomes secondary. */
-function flagsOf(
-  { at, delays }: Looking,
-  vrg: Vrg,
+function finalSyncFlags(
+  { context, delays }: VrgReconcileContext,
+  vrg: SimVrg,
 ): { prepareForFinalSyncComplete: boolean; finalSyncComplete: boolean } {
   const { uid, generation } = vrg.metadata;
   const { prepareForFinalSync, runFinalSync } = vrg.spec;
-  const { prepareDelay, finalSyncDelay } = at.knobs.now;
+  const { prepareDelay, finalSyncDelay } = context.settings.now;
   const isOver = (what: string, delay: number): boolean =>
-    delays.left(`${what}/${uid}/${generation}`, delay) === 0;
+    delays.remainingMs(`${what}/${uid}/${generation}`, delay) === 0;
   return {
     prepareForFinalSyncComplete:
       vrg.status?.prepareForFinalSyncComplete === true ||
@@ -141,45 +151,45 @@ function flagsOf(
 }
 
 const allFlagsDone = (
-  { spec }: Vrg,
+  { spec }: SimVrg,
   flags: { prepareForFinalSyncComplete: boolean; finalSyncComplete: boolean },
 ): boolean =>
   (spec.prepareForFinalSync !== true || flags.prepareForFinalSyncComplete) &&
   (spec.runFinalSync !== true || flags.finalSyncComplete);
 
 /** Promotes and protects a claim. A terminating claim is held for a final sync, or else unprotected. */
-async function lookAtClaim(
-  { at, delays }: Looking,
-  vrg: Vrg,
-  selected: Selected,
+async function reconcileClaim(
+  { context, delays }: VrgReconcileContext,
+  vrg: SimVrg,
+  selected: SelectedClaim,
 ): Promise<{ problem?: string; failure?: string }> {
   const { claim, image } = selected;
   const { name, uid, deletionTimestamp } = claim.metadata;
   const { prepareForFinalSync, runFinalSync, action, dryRun, async: regional } = vrg.spec;
   if (deletionTimestamp !== undefined && prepareForFinalSync !== true && runFinalSync !== true) {
-    await unprotect(at, vrg, selected);
+    await unprotectClaim(context, vrg, selected);
     return { problem: `PVC ${name} is being deleted` };
   }
   if (image === undefined || claim.status?.phase !== 'Bound') return { problem: `PVC ${name} is not bound` };
-  const left = delays.left(
+  const remainingMs = delays.remainingMs(
     `promote/${uid}/${vrg.metadata.generation}`,
-    at.storage.get(image)?.role === 'primary' ? 0 : at.knobs.now.promoteDelay,
+    context.storage.get(image)?.role === 'primary' ? 0 : context.settings.now.promoteDelay,
   );
-  if (left > 0) return { problem: `PVC ${name} is being promoted` };
-  const problem = await at.storage.promote(image, action === 'Failover' || dryRun === true);
+  if (remainingMs > 0) return { problem: `PVC ${name} is being promoted` };
+  const problem = await context.storage.promote(image, action === 'Failover' || dryRun === true);
   if (problem !== undefined) return { problem };
   if (regional !== undefined && dryRun !== true)
-    await at.storage.mirror(image, intervalOf(regional.schedulingInterval));
-  const failure = deletionTimestamp === undefined ? await protect(at, vrg, selected) : undefined;
+    await context.storage.mirror(image, parseInterval(regional.schedulingInterval));
+  const failure = deletionTimestamp === undefined ? await protectClaim(context, vrg, selected) : undefined;
   return failure === undefined ? {} : { failure };
 }
 
 /** Builds a claim's entry in the VRG's status. */
-export function protectedPvc(
-  { storage, cluster }: Surroundings,
-  vrg: Vrg,
-  { claim, image }: Selected,
-): ProtectedPvc {
+export function buildProtectedPvc(
+  { storage, cluster }: SimAgentContext,
+  vrg: SimVrg,
+  { claim, image }: SelectedClaim,
+): SimProtectedPvc {
   const { name, namespace = '' } = claim.metadata;
   const { storageClassName } = claim.spec;
   const hasMode = storageClassName === MODE_CLASS;
@@ -188,7 +198,7 @@ export function protectedPvc(
     name,
     namespace,
     protectedByVolSync: false,
-    csiProvisioner: DRIVER,
+    csiProvisioner: SIM_CSI_DRIVER,
     storageID: { id: vrg.spec.sync === undefined ? `storage-${cluster}` : 'storage-shared' },
     replicationID: { id: 'replication-simulated', ...(hasMode && { modes: ['Failover'] }) },
     ...(storageClassName !== undefined && { storageClassName }),

@@ -1,28 +1,31 @@
-import type { Vrg } from './kinds.js';
-import { CLAIM_FINALIZER, release, selectedBy, type Selected } from './protect.js';
-import type { Finding, Looking } from './look.js';
-import { protectedPvc } from './vrg-primary.js';
+import type { SimVrg } from './kinds.js';
+import { VRG_CLAIM_FINALIZER, releaseClaim, listSelectedClaims, type SelectedClaim } from './protect.js';
+import type { VrgReconcileResult, VrgReconcileContext } from './look.js';
+import { buildProtectedPvc } from './vrg-primary.js';
 
 const BUSY_MS = 100;
 const TEST = 'drplacementcontrol.ramendr.openshift.io/test-failover-dryrun';
 
-interface Progress {
+interface ClaimProgress {
   isReady: boolean;
   isProtected: boolean;
   message: string;
 }
 
 /** Reconciles a VRG whose desired state is secondary. */
-export async function lookAsSecondary(looking: Looking, vrg: Vrg): Promise<Finding> {
-  const { at } = looking;
+export async function reconcileSecondaryVrg(
+  deps: VrgReconcileContext,
+  vrg: SimVrg,
+): Promise<VrgReconcileResult> {
+  const { context } = deps;
   const { action } = vrg.spec;
-  const selected = await selectedBy(at, vrg);
-  const progress: Progress[] = [];
-  for (const one of selected) progress.push(await lookAtClaim(looking, vrg, one));
+  const selected = await listSelectedClaims(context, vrg);
+  const progress: ClaimProgress[] = [];
+  for (const one of selected) progress.push(await reconcileClaim(deps, vrg, one));
   const unready = progress.filter(({ isReady }) => !isReady);
   const unprotected = progress.filter(({ isProtected }) => !isProtected);
   const isSecondary = unready.length === 0 && (action !== 'Relocate' || unprotected.length === 0);
-  const words = (those: Progress[]): string => those.map(({ message }) => message).join('; ');
+  const joinMessages = (claims: ClaimProgress[]): string => claims.map(({ message }) => message).join('; ');
   const isUnused = selected.length === 0;
   return {
     conditions: [
@@ -41,7 +44,7 @@ export async function lookAsSecondary(looking: Looking, vrg: Vrg): Promise<Findi
             reason: isUnused ? 'Unused' : 'Replicated',
             message: 'PVCs are secondary',
           }
-        : { type: 'DataReady', status: 'False', reason: 'Progressing', message: words(unready) },
+        : { type: 'DataReady', status: 'False', reason: 'Progressing', message: joinMessages(unready) },
       unprotected.length === 0
         ? {
             type: 'DataProtected',
@@ -53,7 +56,7 @@ export async function lookAsSecondary(looking: Looking, vrg: Vrg): Promise<Findi
             type: 'DataProtected',
             status: 'False',
             reason: unready.length === 0 ? 'Replicating' : 'Progressing',
-            message: words(unprotected),
+            message: joinMessages(unprotected),
           },
     ],
     status: {
@@ -70,38 +73,45 @@ export async function lookAsSecondary(looking: Looking, vrg: Vrg): Promise<Findi
           message,
           lastTransitionTime,
         };
-        return { ...protectedPvc(at, vrg, one), conditions: isReady ? [] : [held] };
+        return { ...buildProtectedPvc(context, vrg, one), conditions: isReady ? [] : [held] };
       }),
     },
-    again: isSecondary && unprotected.length === 0 && selected.length === 0 ? at.knobs.now.vrgAgain : BUSY_MS,
+    requeueMs:
+      isSecondary && unprotected.length === 0 && selected.length === 0
+        ? context.settings.now.vrgAgain
+        : BUSY_MS,
   };
 }
 
-async function lookAtClaim({ at, usage, delays }: Looking, vrg: Vrg, selected: Selected): Promise<Progress> {
+async function reconcileClaim(
+  { context, usage, delays }: VrgReconcileContext,
+  vrg: SimVrg,
+  selected: SelectedClaim,
+): Promise<ClaimProgress> {
   const { claim, image } = selected;
   const { name, namespace = '', uid, deletionTimestamp } = claim.metadata;
   const isFailover = vrg.spec.action === 'Failover';
-  const waits = (message: string): Progress => ({ isReady: false, isProtected: false, message });
+  const waiting = (message: string): ClaimProgress => ({ isReady: false, isProtected: false, message });
   if (!isFailover && deletionTimestamp === undefined)
-    return waits(`unable to transition to Secondary as PVC is not deleted (${namespace}/${name})`);
-  if (usage.inUse(namespace, name)) return waits(`PVC ${namespace}/${name} is in use`);
+    return waiting(`unable to transition to Secondary as PVC is not deleted (${namespace}/${name})`);
+  if (usage.inUse(namespace, name)) return waiting(`PVC ${namespace}/${name} is in use`);
   if (image === undefined) return { isReady: true, isProtected: true, message: '' };
   const resyncs = isFailover || vrg.metadata.annotations?.[TEST] === 'true';
-  const isDemoted = at.storage.get(image)?.role === 'secondary';
-  const left = delays.left(
+  const isDemoted = context.storage.get(image)?.role === 'secondary';
+  const remainingMs = delays.remainingMs(
     `demote/${uid}/${vrg.metadata.generation}`,
-    isDemoted ? 0 : at.knobs.now.demoteDelay,
+    isDemoted ? 0 : context.settings.now.demoteDelay,
   );
-  if (left > 0) return waits(`PVC ${namespace}/${name} is being demoted`);
-  await at.storage.demote(image, resyncs);
-  const { inSync, problem } = at.storage.get(image) ?? { inSync: true, problem: null };
+  if (remainingMs > 0) return waiting(`PVC ${namespace}/${name} is being demoted`);
+  await context.storage.demote(image, resyncs);
+  const { inSync, problem } = context.storage.get(image) ?? { inSync: true, problem: null };
   // After a failover, a copy that is still resyncing counts as ready.
   if (
     (isFailover || inSync) &&
     deletionTimestamp !== undefined &&
-    (claim.metadata.finalizers ?? []).includes(CLAIM_FINALIZER)
+    (claim.metadata.finalizers ?? []).includes(VRG_CLAIM_FINALIZER)
   )
-    await release(at, vrg, selected);
+    await releaseClaim(context, vrg, selected);
   return {
     isReady: true,
     isProtected: inSync,

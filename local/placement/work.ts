@@ -1,14 +1,14 @@
 /** The work agent: applies ManifestWorks to its cluster (open-cluster-management.io/ocm, pkg/work/spoke). */
 import type { KubeMeta, KubeObject, ObjectKey, TypedObject } from '../../kube/object.js';
 import { KubeError } from '../../kube/error.js';
-import { Delays, type Agent, type Surroundings } from './agent.js';
-import { createCache, partsOf } from './cache.js';
-import { canonical } from './canonical.js';
-import { KINDS, setCondition, type ManifestWork } from './kinds.js';
-import { createQueue } from './queue.js';
+import { DelayTracker, type SimAgent, type SimAgentContext } from './agent.js';
+import { createSimCache, splitCacheKey } from './cache.js';
+import { toSortedJson } from './canonical.js';
+import { SIM_KINDS, setSimCondition, type SimManifestWork } from './kinds.js';
+import { createSimWorkQueue } from './queue.js';
 
 const FINALIZER = 'cluster.open-cluster-management.io/manifest-work-cleanup';
-const LOOK_MS = 100;
+const REQUEUE_MS = 100;
 
 /** The record, kept on the managed cluster, of what a ManifestWork applied. */
 interface AppliedWork extends KubeObject {
@@ -16,58 +16,58 @@ interface AppliedWork extends KubeObject {
   status?: { appliedResources?: ObjectKey[]; evictionStartTime?: string };
 }
 
-export function createWorkAgent(at: Surroundings): Agent {
-  const { cluster, hub, own, link, log } = at;
-  const delays = new Delays();
+export function createWorkAgent(context: SimAgentContext): SimAgent {
+  const { cluster, hub, own, link, log } = context;
+  const delays = new DelayTracker();
   /** By ManifestWork: the version that was last applied, and when to apply it again even if it is unchanged. */
   const applied = new Map<string, { version: string; until: number }>();
-  const works = createCache<ManifestWork>({
-    ...KINDS.work,
+  const works = createSimCache<SimManifestWork>({
+    ...SIM_KINDS.work,
     kube: hub,
     namespace: cluster,
     link,
     log,
     onKey: (key) => queue.add(key),
   });
-  const queue = createQueue({
+  const queue = createSimWorkQueue({
     name: 'work',
     log,
     handle: async (key) => {
-      if (link.cut) return LOOK_MS * 5;
-      const work = await hub.get<ManifestWork>({ ...KINDS.work, ...partsOf(key) });
-      if (work === undefined) return evict(at, partsOf(key).name, log);
+      if (link.cut) return REQUEUE_MS * 5;
+      const work = await hub.get<SimManifestWork>({ ...SIM_KINDS.work, ...splitCacheKey(key) });
+      if (work === undefined) return evict(context, splitCacheKey(key).name, log);
       if (work.metadata.deletionTimestamp !== undefined) {
         applied.delete(key);
-        return remove(at, work);
+        return remove(context, work);
       }
-      const { applyAgain, applyDelay } = at.knobs.now;
+      const { applyAgain, applyDelay } = context.settings.now;
       const version = `${work.metadata.uid}/${work.metadata.generation}/${JSON.stringify(work.metadata.labels ?? {})}`;
-      const left = delays.left(`${key}/${version}`, applyDelay);
+      const left = delays.remainingMs(`${key}/${version}`, applyDelay);
       if (left > 0) return left;
       const before = applied.get(key);
       if (before?.version === version && before.until > Date.now()) return before.until - Date.now();
-      const isWhole = await apply(at, work);
+      const allApplied = await apply(context, work);
       const [least, most] = applyAgain;
-      const again = isWhole ? least + Math.random() * (most - least) : 1000;
-      applied.set(key, { version, until: Date.now() + again });
-      return again;
+      const requeueMs = allApplied ? least + Math.random() * (most - least) : 1000;
+      applied.set(key, { version, until: Date.now() + requeueMs });
+      return requeueMs;
     },
   });
-  const orphans = createCache<AppliedWork>({
-    ...KINDS.appliedWork,
+  const orphans = createSimCache<AppliedWork>({
+    ...SIM_KINDS.appliedWork,
     kube: own,
     log,
     // This is how applied resources that no longer have a ManifestWork on the hub are found.
-    onKey: (key) => queue.add(`${cluster}/${partsOf(key).name}`),
+    onKey: (key) => queue.add(`${cluster}/${splitCacheKey(key).name}`),
   });
   return { run: (signal) => Promise.all([works.run(signal), orphans.run(signal), queue.run(signal)]) };
 }
 
 /** Applies all manifests and reports the outcome in the status. Returns whether all were applied. */
-async function apply(at: Surroundings, work: ManifestWork): Promise<boolean> {
-  const { hub, own, cluster } = at;
+async function apply(context: SimAgentContext, work: SimManifestWork): Promise<boolean> {
+  const { hub, own, cluster } = context;
   const { name, generation = 0, finalizers = [] } = work.metadata;
-  const key = { ...KINDS.work, namespace: cluster, name };
+  const key = { ...SIM_KINDS.work, namespace: cluster, name };
   if (!finalizers.includes(FINALIZER)) {
     const metadata = {
       resourceVersion: work.metadata.resourceVersion,
@@ -76,22 +76,22 @@ async function apply(at: Surroundings, work: ManifestWork): Promise<boolean> {
     await hub.patch(key, { metadata }, { kind: 'merge' });
   }
   const manifests = work.spec?.workload?.manifests ?? [];
-  await track(at, name, manifests);
+  await track(context, name, manifests);
   const outcomes: (string | undefined)[] = [];
-  for (const manifest of manifests) outcomes.push(await applyOne(at, manifest));
+  for (const manifest of manifests) outcomes.push(await applyOne(context, manifest));
   const failed = outcomes.filter((outcome) => outcome !== undefined);
-  const isWhole = failed.length === 0;
+  const allApplied = failed.length === 0;
   const state = (type: string, good: string, bad: string) => ({
     type,
-    status: isWhole ? ('True' as const) : ('False' as const),
-    reason: isWhole ? good : bad,
-    message: isWhole ? '' : failed.join('; '),
+    status: allApplied ? ('True' as const) : ('False' as const),
+    reason: allApplied ? good : bad,
+    message: allApplied ? '' : failed.join('; '),
     observedGeneration: generation,
   });
   const conditions = [
     state('Applied', 'AppliedManifestWorkComplete', 'AppliedManifestWorkFailed'),
     state('Available', 'ResourcesAvailable', 'ResourcesNotAvailable'),
-  ].reduce(setCondition, work.status?.conditions ?? []);
+  ].reduce(setSimCondition, work.status?.conditions ?? []);
   const resourceStatus = {
     manifests: manifests.map((manifest, ordinal) => ({
       resourceMeta: {
@@ -105,7 +105,7 @@ async function apply(at: Surroundings, work: ManifestWork): Promise<boolean> {
       },
       conditions: ['Applied', 'Available'].reduce(
         (all, type) =>
-          setCondition(all, {
+          setSimCondition(all, {
             type,
             status: outcomes[ordinal] === undefined ? 'True' : 'False',
             reason: outcomes[ordinal] === undefined ? 'AppliedManifestComplete' : 'AppliedManifestFailed',
@@ -117,11 +117,11 @@ async function apply(at: Surroundings, work: ManifestWork): Promise<boolean> {
   };
   const status = { conditions, resourceStatus };
   // As in OCM's agent, a resync that finds no change writes nothing.
-  if (canonical(status) !== canonical(work.status))
+  if (toSortedJson(status) !== toSortedJson(work.status))
     await hub.patch(key, { status }, { kind: 'merge', subresource: 'status' });
   // Only serves to detect that the cluster went down in the meantime.
   await own.raw({ method: 'GET', path: '/readyz/ping' }).catch(() => undefined);
-  return isWhole;
+  return allApplied;
 }
 
 const groupOf = (apiVersion = ''): string =>
@@ -129,14 +129,14 @@ const groupOf = (apiVersion = ''): string =>
 
 /** @returns the error message, or undefined on success */
 async function applyOne(
-  { own, knobs }: Surroundings,
+  { own, settings }: SimAgentContext,
   manifest: KubeObject | null,
 ): Promise<string | undefined> {
   if (manifest?.apiVersion === undefined || manifest.kind === undefined) return 'a manifest has no kind';
-  const { applyRefused } = knobs.now;
-  if (applyRefused !== '' && manifest.kind === KINDS.vrg.kind) return applyRefused;
+  const { applyRefused } = settings.now;
+  if (applyRefused !== '' && manifest.kind === SIM_KINDS.vrg.kind) return applyRefused;
   try {
-    const key = keyIn(manifest as TypedObject);
+    const key = objectKeyOf(manifest as TypedObject);
     const present = await own.get<TypedObject>(key);
     if (present === undefined) {
       await own.create(manifest, { fieldManager: 'work-agent' });
@@ -149,7 +149,7 @@ async function applyOne(
       annotations: { ...present.metadata.annotations, ...metadata.annotations },
     };
     const next = { ...present, ...content, metadata: merged };
-    if (canonical(next) === canonical(present)) return undefined;
+    if (toSortedJson(next) === toSortedJson(present)) return undefined;
     await own.replace(next, { fieldManager: 'work-agent' });
     return undefined;
   } catch (error) {
@@ -158,7 +158,7 @@ async function applyOne(
   }
 }
 
-const keyIn = ({ apiVersion, kind, metadata }: TypedObject): ObjectKey => ({
+const objectKeyOf = ({ apiVersion, kind, metadata }: TypedObject): ObjectKey => ({
   apiVersion,
   kind,
   name: metadata.name,
@@ -166,33 +166,39 @@ const keyIn = ({ apiVersion, kind, metadata }: TypedObject): ObjectKey => ({
 });
 
 /** Records the resources before they are applied. */
-async function track({ own }: Surroundings, name: string, manifests: (KubeObject | null)[]): Promise<void> {
+async function track(
+  { own }: SimAgentContext,
+  name: string,
+  manifests: (KubeObject | null)[],
+): Promise<void> {
   const resources = manifests.flatMap((manifest) =>
-    manifest?.apiVersion === undefined || manifest.kind === undefined ? [] : [keyIn(manifest as TypedObject)],
+    manifest?.apiVersion === undefined || manifest.kind === undefined
+      ? []
+      : [objectKeyOf(manifest as TypedObject)],
   );
-  const key = { ...KINDS.appliedWork, name };
+  const key = { ...SIM_KINDS.appliedWork, name };
   const present = await own.get<AppliedWork>(key);
   if (present === undefined)
-    await own.create({ ...KINDS.appliedWork, metadata: { name }, spec: { manifestWorkName: name } });
+    await own.create({ ...SIM_KINDS.appliedWork, metadata: { name }, spec: { manifestWorkName: name } });
   const status = { appliedResources: resources, evictionStartTime: null };
   if (
-    canonical(present?.status?.appliedResources) !== canonical(resources) ||
+    toSortedJson(present?.status?.appliedResources) !== toSortedJson(resources) ||
     present?.status?.evictionStartTime !== undefined
   )
     await own.patch(key, { status }, { kind: 'merge', subresource: 'status' });
 }
 
 /** Deletes the applied resources, waits until they are gone and removes the ManifestWork's finalizer. */
-async function remove(at: Surroundings, work: ManifestWork): Promise<number | undefined> {
-  const { hub, own, cluster } = at;
+async function remove(context: SimAgentContext, work: SimManifestWork): Promise<number | undefined> {
+  const { hub, own, cluster } = context;
   const { name, finalizers = [], resourceVersion } = work.metadata;
   if (!finalizers.includes(FINALIZER)) return undefined;
   const isOrphan = work.spec?.deleteOption?.propagationPolicy === 'Orphan';
-  if (!isOrphan && (await deleteApplied(at, name)) > 0) return LOOK_MS;
-  await own.delete({ ...KINDS.appliedWork, name });
+  if (!isOrphan && (await deleteApplied(context, name)) > 0) return REQUEUE_MS;
+  await own.delete({ ...SIM_KINDS.appliedWork, name });
   const rest = finalizers.filter((finalizer) => finalizer !== FINALIZER);
   await hub.patch(
-    { ...KINDS.work, namespace: cluster, name },
+    { ...SIM_KINDS.work, namespace: cluster, name },
     { metadata: { resourceVersion, finalizers: rest } },
     { kind: 'merge' },
   );
@@ -200,8 +206,8 @@ async function remove(at: Surroundings, work: ManifestWork): Promise<number | un
 }
 
 /** @returns the number of objects that still exist */
-async function deleteApplied({ own }: Surroundings, name: string): Promise<number> {
-  const tracked = await own.get<AppliedWork>({ ...KINDS.appliedWork, name });
+async function deleteApplied({ own }: SimAgentContext, name: string): Promise<number> {
+  const tracked = await own.get<AppliedWork>({ ...SIM_KINDS.appliedWork, name });
   const left = await Promise.all(
     (tracked?.status?.appliedResources ?? []).map(async (key) => {
       const object = await own.get(key);
@@ -215,24 +221,24 @@ async function deleteApplied({ own }: Surroundings, name: string): Promise<numbe
 
 /** Deletes applied resources that no longer have a ManifestWork, after a grace period. */
 async function evict(
-  at: Surroundings,
+  context: SimAgentContext,
   name: string,
   log: (line: string) => void,
 ): Promise<number | undefined> {
-  const { own, knobs } = at;
-  const key = { ...KINDS.appliedWork, name };
+  const { own, settings } = context;
+  const key = { ...SIM_KINDS.appliedWork, name };
   const tracked = await own.get<AppliedWork>(key);
   if (tracked === undefined) return undefined;
   const since = tracked.status?.evictionStartTime;
   if (since === undefined) {
     const status = { evictionStartTime: new Date().toISOString() };
     await own.patch(key, { status }, { kind: 'merge', subresource: 'status' });
-    return knobs.now.evictAfter;
+    return settings.now.evictAfter;
   }
-  const left = Date.parse(since) + knobs.now.evictAfter - Date.now();
+  const left = Date.parse(since) + settings.now.evictAfter - Date.now();
   if (left > 0) return left;
   log(`evicting the resources that ${name} applied`);
-  if ((await deleteApplied(at, name)) > 0) return LOOK_MS;
+  if ((await deleteApplied(context, name)) > 0) return REQUEUE_MS;
   await own.delete(key);
   return undefined;
 }

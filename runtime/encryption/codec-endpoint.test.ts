@@ -7,7 +7,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { defaultPayloadConverter } from '@temporalio/common';
 import { createCodecEndpoint } from './codec-endpoint.js';
 import type { CodecEndpointOptions } from './codec-endpoint.js';
-import { openKeyRing } from './key-ring.js';
+import { openKeyring } from './key-ring.js';
 import { createEncryptionCodec } from './payload-codec.js';
 
 const servers: Server[] = [];
@@ -17,8 +17,8 @@ afterEach(() => {
 
 async function serve(more: Partial<CodecEndpointOptions> = {}) {
   const keys = { a: randomBytes(32).toString('base64') };
-  const ring = await openKeyRing({ source: () => Promise.resolve(keys), onFault: () => undefined });
-  const codec = createEncryptionCodec(ring);
+  const keyring = await openKeyring({ source: () => Promise.resolve(keys), onFault: () => undefined });
+  const codec = createEncryptionCodec(keyring);
   const server = createCodecEndpoint({
     codec,
     authorize: () => Promise.resolve(undefined),
@@ -30,11 +30,11 @@ async function serve(more: Partial<CodecEndpointOptions> = {}) {
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const ask = async (path: string, body: string, headers: Record<string, string> = {}) => {
+  const post = async (path: string, body: string, headers: Record<string, string> = {}) => {
     const response = await request(`${url}${path}`, { method: 'POST', body, headers });
     return { status: response.statusCode, headers: response.headers, text: await response.body.text() };
   };
-  return { codec, url, ask };
+  return { codec, url, ask: post };
 }
 
 const wire = (
@@ -51,16 +51,16 @@ const wire = (
 
 describe('createCodecEndpoint', () => {
   it('decodes and encodes payloads in the format of the Web UI', async () => {
-    const { codec, ask } = await serve();
+    const { codec, ask: post } = await serve();
     const clear = [defaultPayloadConverter.toPayload({ region: 'eu' })];
     const sealed = await codec.encode(clear);
-    const opened = await ask('/decode', wire(sealed), { origin: 'http://localhost:8233' });
+    const opened = await post('/decode', wire(sealed), { origin: 'http://localhost:8233' });
     expect(opened.status).toBe(200);
     expect(JSON.parse(opened.text)).toEqual(JSON.parse(wire(clear)));
     expect(opened.headers['access-control-allow-origin']).toBe('http://localhost:8233');
-    const again = await ask('/encode', wire(clear));
+    const again = await post('/encode', wire(clear));
     expect(again.text).not.toContain(Buffer.from('"eu"').toString('base64').slice(0, 4));
-    expect((await ask('/decode', again.text)).text).toBe(opened.text);
+    expect((await post('/decode', again.text)).text).toBe(opened.text);
   });
 
   it.each([
@@ -72,11 +72,11 @@ describe('createCodecEndpoint', () => {
     ],
     ['a non-loopback Host header', { host: 'evil.example' }, 403, 'only loopback host names'],
   ])('rejects %s', async (_, headers, status, text) => {
-    const { ask } = await serve();
-    const answer = await ask('/decode', '{"payloads":[]}', headers);
-    expect(answer.status).toBe(status);
-    expect(answer.text).toContain(text);
-    expect(answer.headers['access-control-allow-origin']).toBeUndefined();
+    const { ask: post } = await serve();
+    const reply = await post('/decode', '{"payloads":[]}', headers);
+    expect(reply.status).toBe(status);
+    expect(reply.text).toContain(text);
+    expect(reply.headers['access-control-allow-origin']).toBeUndefined();
   });
 
   it.each([
@@ -88,20 +88,20 @@ describe('createCodecEndpoint', () => {
   });
 
   it('reports a payload that cannot be decrypted without revealing it', async () => {
-    const { ask } = await serve();
+    const { ask: post } = await serve();
     const other = await serve();
     const sealed = await other.codec.encode([defaultPayloadConverter.toPayload('canary')]);
-    const answer = await ask('/decode', wire(sealed));
-    expect(answer.status).toBe(500);
-    expect(answer.text).toMatch(/cannot decrypt a payload with the key "a"/);
+    const reply = await post('/decode', wire(sealed));
+    expect(reply.status).toBe(500);
+    expect(reply.text).toMatch(/cannot decrypt a payload with the key "a"/);
   });
 
   it('authorizes the caller before reading the body', async () => {
-    const { ask } = await serve({
+    const { ask: post } = await serve({
       authorize: ({ token }) =>
         Promise.resolve(token === 'good' ? undefined : { status: 401, message: 'who?' }),
     });
-    expect((await ask('/decode', 'x')).status).toBe(401);
-    expect((await ask('/decode', '{"payloads":[]}', { authorization: 'Bearer good' })).status).toBe(200);
+    expect((await post('/decode', 'x')).status).toBe(401);
+    expect((await post('/decode', '{"payloads":[]}', { authorization: 'Bearer good' })).status).toBe(200);
   });
 });

@@ -21,7 +21,7 @@ const bodySchema = z.object({
 });
 
 /** Authorizes a codec request. Returns undefined to allow it, or the reason for denying it. */
-export type Authorize = (request: {
+export type AuthorizeCodecRequest = (request: {
   /** The token from `Authorization: Bearer`. */
   token: string | undefined;
   /** The Temporal namespace that the Web UI is showing. */
@@ -30,7 +30,7 @@ export type Authorize = (request: {
 
 export interface CodecEndpointOptions {
   codec: PayloadCodec;
-  authorize: Authorize;
+  authorize: AuthorizeCodecRequest;
   /** Allowed Web UI origins, such as `http://localhost:8233`. Scripts from other origins are rejected. */
   origins: readonly string[];
   /** Accepts only a loopback name or address in the `Host` header, which prevents DNS rebinding. */
@@ -43,27 +43,27 @@ export interface CodecEndpointOptions {
  */
 export function createCodecEndpoint(options: CodecEndpointOptions): Server {
   const listener: RequestListener = (request, response) => {
-    answer(request, response, options).catch((error: unknown) => {
-      refuse(response, 500, errorMessage(error));
+    handleRequest(request, response, options).catch((error: unknown) => {
+      sendError(response, 500, errorMessage(error));
     });
   };
   return createServer({ requestTimeout: 30_000, headersTimeout: 10_000 }, listener);
 }
 
-async function answer(
+async function handleRequest(
   request: IncomingMessage,
   response: ServerResponse,
   options: CodecEndpointOptions,
 ): Promise<void> {
   const { codec, authorize, origins, loopbackOnly } = options;
   if (loopbackOnly && !isLoopback(request.headers.host)) {
-    refuse(response, 403, 'this endpoint accepts only loopback host names');
+    sendError(response, 403, 'this endpoint accepts only loopback host names');
     return;
   }
   const { origin } = request.headers;
   if (origin !== undefined) {
     if (!origins.includes(origin)) {
-      refuse(
+      sendError(
         response,
         403,
         `origin ${origin} is not allowed; allowed origins: ${origins.join(', ') || 'none'}`,
@@ -83,25 +83,25 @@ async function answer(
   }
   const action = /\/(encode|decode)$/.exec(requestUrl(request).pathname)?.[1];
   if (request.method !== 'POST' || action === undefined) {
-    refuse(response, 404, 'not found; use POST /decode or POST /encode');
+    sendError(response, 404, 'not found; use POST /decode or POST /encode');
     return;
   }
-  const refusal = await authorize({
+  const denial = await authorize({
     token: /^Bearer (\S+)$/i.exec(request.headers.authorization ?? '')?.[1],
     namespace: [request.headers['x-namespace']].flat()[0],
   });
-  if (refusal !== undefined) {
-    refuse(response, refusal.status, refusal.message);
+  if (denial !== undefined) {
+    sendError(response, denial.status, denial.message);
     return;
   }
-  const body = await read(request);
+  const body = await readBody(request);
   if (body === undefined) {
-    refuse(response, 413, `the request body exceeds the limit of ${MAX_BODY_BYTES} bytes`);
+    sendError(response, 413, `the request body exceeds the limit of ${MAX_BODY_BYTES} bytes`);
     return;
   }
-  const parsed = parse(body);
+  const parsed = parseBody(body);
   if (parsed === undefined) {
-    refuse(response, 400, 'expected {"payloads": [{"metadata": {…}, "data": "…"}]} with bytes in base64');
+    sendError(response, 400, 'expected {"payloads": [{"metadata": {…}, "data": "…"}]} with bytes in base64');
     return;
   }
   const payloads = await codec[action as 'encode' | 'decode'](
@@ -120,11 +120,11 @@ async function answer(
   );
 }
 
-function refuse(response: ServerResponse, status: number, message: string): void {
+function sendError(response: ServerResponse, status: number, message: string): void {
   response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(`${message}\n`);
 }
 
-async function read(request: IncomingMessage): Promise<string | undefined> {
+async function readBody(request: IncomingMessage): Promise<string | undefined> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
@@ -135,7 +135,7 @@ async function read(request: IncomingMessage): Promise<string | undefined> {
   return Buffer.concat(chunks).toString('utf8');
 }
 
-function parse(body: string): z.infer<typeof bodySchema> | undefined {
+function parseBody(body: string): z.infer<typeof bodySchema> | undefined {
   try {
     return bodySchema.parse(JSON.parse(body));
   } catch {

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import type { DataConverter } from '@temporalio/common';
 import { chainCodecs, compressingConverter, createCompressionCodec } from '../compression.js';
 import { packageRoot } from '../package-root.js';
-import { keyFolder } from './key-folder.js';
-import { openKeyRing } from './key-ring.js';
+import { createDirectoryKeySource } from './key-folder.js';
+import { openKeyring } from './key-ring.js';
 import { createEncryptionCodec } from './payload-codec.js';
 import type { KeySource } from './key-ring.js';
 
@@ -30,9 +30,12 @@ export async function createDataConverter(options: {
 }): Promise<DataConverter> {
   const { keys, onFault } = options;
   if (keys === undefined) return compressingConverter();
-  const ring = await openKeyRing({ source: typeof keys === 'string' ? keyFolder(keys) : keys, onFault });
+  const keyring = await openKeyring({
+    source: typeof keys === 'string' ? createDirectoryKeySource(keys) : keys,
+    onFault,
+  });
   return {
-    payloadCodecs: [chainCodecs(createCompressionCodec(), createEncryptionCodec(ring))],
+    payloadCodecs: [chainCodecs(createCompressionCodec(), createEncryptionCodec(keyring))],
     failureConverterPath: FAILURE_CONVERTER_PATH,
   };
 }

@@ -1,19 +1,19 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { KeyRingError } from './key-ring.js';
+import { KeyringError } from './key-ring.js';
 import type { KeySource } from './key-ring.js';
 
 /** Reads a keyring from a directory with one file per entry, such as a mounted Secret. Ignores hidden files. */
-export function keyFolder(path: string): KeySource {
+export function createDirectoryKeySource(path: string): KeySource {
   return async () => {
     const names = await readdir(path).catch((error: unknown) => {
-      throw new KeyRingError(`cannot read the encryption key directory "${path}": ${String(error)}`, {
+      throw new KeyringError(`cannot read the encryption key directory "${path}": ${String(error)}`, {
         cause: error,
       });
     });
-    const wanted = names.filter((name) => !name.startsWith('.'));
+    const visible = names.filter((name) => !name.startsWith('.'));
     return Object.fromEntries(
-      await Promise.all(wanted.map(async (name) => [name, await readFile(join(path, name), 'utf8')])),
+      await Promise.all(visible.map(async (name) => [name, await readFile(join(path, name), 'utf8')])),
     ) as Record<string, string>;
   };
 }

@@ -10,7 +10,7 @@ export interface EncryptionKey {
 }
 
 /** A snapshot of a keyring. */
-export interface Keys {
+export interface EncryptionKeys {
   active: EncryptionKey;
   byId: ReadonlyMap<string, EncryptionKey>;
 }
@@ -19,7 +19,7 @@ export interface Keys {
 export type KeySource = () => Promise<Readonly<Record<string, string>>>;
 
 /** Keys that can be rotated without a restart. */
-export interface KeyRing {
+export interface Keyring {
   /** The key for new payloads. */
   active(): Promise<EncryptionKey>;
   /** Finds a key by ID. Reloads the source once before treating the ID as unknown. */
@@ -27,7 +27,7 @@ export interface KeyRing {
 }
 
 /** An unusable keyring. The message names the entry and the expected format. */
-export class KeyRingError extends Error {
+export class KeyringError extends Error {
   override name = 'KeyringError';
 }
 
@@ -37,36 +37,36 @@ export class KeyRingError extends Error {
  *
  * @throws KeyringError
  */
-export function parseKeys(entries: Readonly<Record<string, string>>): Keys {
+export function parseEncryptionKeys(entries: Readonly<Record<string, string>>): EncryptionKeys {
   const byId = new Map<string, EncryptionKey>();
   for (const [id, value] of Object.entries(entries)) {
     if (id === ACTIVE) continue;
     if (!KEY_ID.test(id)) {
-      throw new KeyRingError(
+      throw new KeyringError(
         `invalid key id ${JSON.stringify(id)}: use at most 63 letters, digits, ".", "_" and "-"`,
       );
     }
     const secret = Buffer.from(value.trim(), 'base64');
     if (secret.length !== KEY_BYTES || secret.toString('base64') !== value.trim()) {
-      throw new KeyRingError(
+      throw new KeyringError(
         `key "${id}" is not ${KEY_BYTES} bytes in base64; generate one with: openssl rand -base64 ${KEY_BYTES}`,
       );
     }
     byId.set(id, { id, secret });
   }
   const ids = [...byId.keys()];
-  const wanted = entries[ACTIVE]?.trim() ?? (ids.length === 1 ? ids[0] : undefined);
-  if (wanted === undefined) {
-    throw new KeyRingError(
+  const activeId = entries[ACTIVE]?.trim() ?? (ids.length === 1 ? ids[0] : undefined);
+  if (activeId === undefined) {
+    throw new KeyringError(
       ids.length === 0
         ? 'the keyring contains no keys'
         : `the entry "${ACTIVE}" must name one of ${ids.join(', ')}`,
     );
   }
-  const active = byId.get(wanted);
+  const active = byId.get(activeId);
   if (active === undefined) {
-    throw new KeyRingError(
-      `"${ACTIVE}" refers to unknown key "${wanted}"; available keys: ${ids.join(', ') || 'none'}`,
+    throw new KeyringError(
+      `"${ACTIVE}" refers to unknown key "${activeId}"; available keys: ${ids.join(', ') || 'none'}`,
     );
   }
   return { active, byId };
@@ -78,22 +78,22 @@ export function parseKeys(entries: Readonly<Record<string, string>>): Keys {
  *
  * @throws KeyringError if the initial load does not yield a usable keyring
  */
-export async function openKeyRing(options: {
+export async function openKeyring(options: {
   source: KeySource;
   /** Maximum age of the cached keys, in milliseconds (default 30 s). */
   maxAgeMs?: number;
   now?: () => number;
   onFault: (error: unknown) => void;
-}): Promise<KeyRing> {
+}): Promise<Keyring> {
   const { source, maxAgeMs = 30_000, now = Date.now, onFault } = options;
-  let keys = parseKeys(await source());
+  let keys = parseEncryptionKeys(await source());
   let readAt = now();
   let reading: Promise<void> | undefined;
 
   const read = (): Promise<void> =>
     (reading ??= source()
       .then((entries) => {
-        keys = parseKeys(entries);
+        keys = parseEncryptionKeys(entries);
       })
       .catch(onFault)
       .finally(() => {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { defaultPayloadConverter, type Payload } from '@temporalio/common';
 import { describe, expect, it } from 'vitest';
-import { openKeyRing, parseKeys } from './key-ring.js';
+import { openKeyring, parseEncryptionKeys } from './key-ring.js';
 import { createEncryptionCodec, ENCRYPTED } from './payload-codec.js';
 
 const key = (): string => randomBytes(32).toString('base64');
@@ -9,9 +9,9 @@ const payload = (value: unknown) => defaultPayloadConverter.toPayload(value);
 const values = (payloads: Payload[]): unknown[] =>
   payloads.map((item) => defaultPayloadConverter.fromPayload(item));
 
-async function ringOf(entries: Record<string, string>, more: { now?: () => number } = {}) {
+async function openTestKeyring(entries: Record<string, string>, more: { now?: () => number } = {}) {
   const faults: unknown[] = [];
-  const ring = await openKeyRing({
+  const ring = await openKeyring({
     source: () => Promise.resolve({ ...entries }),
     onFault: (error) => faults.push(error),
     ...more,
@@ -21,7 +21,7 @@ async function ringOf(entries: Record<string, string>, more: { now?: () => numbe
 
 describe('createEncryptionCodec', () => {
   it('round-trips payloads without exposing the plaintext', async () => {
-    const { ring } = await ringOf({ 'key-1': key() });
+    const { ring } = await openTestKeyring({ 'key-1': key() });
     const codec = createEncryptionCodec(ring);
     const values = [{ secret: 'canary-7f3a' }, null, 'ü😀', 12.5, []];
     const sealed = await codec.encode(values.map(payload));
@@ -36,20 +36,20 @@ describe('createEncryptionCodec', () => {
   });
 
   it('produces a different ciphertext each time for the same payload', async () => {
-    const { ring } = await ringOf({ a: key() });
+    const { ring } = await openTestKeyring({ a: key() });
     const codec = createEncryptionCodec(ring);
     const [first, second] = await codec.encode([payload('same'), payload('same')]);
     expect(Buffer.from(first!.data!).equals(Buffer.from(second!.data!))).toBe(false);
   });
 
   it('passes unencrypted payloads through', async () => {
-    const { ring } = await ringOf({ a: key() });
+    const { ring } = await openTestKeyring({ a: key() });
     const clear = [payload('typed by hand')];
     expect(await createEncryptionCodec(ring).decode(clear)).toEqual(clear);
   });
 
   it('rejects a payload that is modified, truncated, or labeled with another key ID', async () => {
-    const { ring } = await ringOf({ active: 'a', a: key(), b: key() });
+    const { ring } = await openTestKeyring({ active: 'a', a: key(), b: key() });
     const codec = createEncryptionCodec(ring);
     const [sealed] = await codec.encode([payload('x')]);
     const flipped = Buffer.from(sealed!.data!);
@@ -67,8 +67,8 @@ describe('createEncryptionCodec', () => {
   it('decrypts old payloads after a rotation, and names the missing key after it is removed', async () => {
     const entries: Record<string, string> = { old: key() };
     let now = 0;
-    const { ring } = await ringOf(entries, { now: () => now });
-    const { ring: late } = await ringOf(entries, { now: () => 0 });
+    const { ring } = await openTestKeyring(entries, { now: () => now });
+    const { ring: late } = await openTestKeyring(entries, { now: () => 0 });
     const codec = createEncryptionCodec(ring);
     const before = await codec.encode([payload('before')]);
     Object.assign(entries, { active: 'new', new: key() });
@@ -87,7 +87,7 @@ describe('createEncryptionCodec', () => {
   it('keeps the last valid keys when the keyring becomes invalid', async () => {
     const entries: Record<string, string> = { a: key() };
     let now = 0;
-    const { ring, faults } = await ringOf(entries, { now: () => now });
+    const { ring, faults } = await openTestKeyring(entries, { now: () => now });
     entries['a'] = 'broken';
     now = 31_000;
     expect((await ring.active()).id).toBe('a');
@@ -95,7 +95,7 @@ describe('createEncryptionCodec', () => {
   });
 });
 
-describe('parseKeys', () => {
+describe('parseEncryptionKeys', () => {
   it.each([
     [{}, 'the keyring contains no keys'],
     [{ a: key(), b: key() }, 'the entry "active" must name one of a, b'],
@@ -103,6 +103,6 @@ describe('parseKeys', () => {
     [{ a: 'short' }, 'key "a" is not 32 bytes in base64; generate one with: openssl rand -base64 32'],
     [{ '../x': key() }, 'key id "../x"'],
   ])('rejects %o', (entries, message) => {
-    expect(() => parseKeys(entries as Record<string, string>)).toThrow(message);
+    expect(() => parseEncryptionKeys(entries as Record<string, string>)).toThrow(message);
   });
 });

@@ -1,7 +1,7 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import type { Payload, PayloadCodec } from '@temporalio/common';
 import protocol from '@temporalio/proto';
-import type { KeyRing } from './key-ring.js';
+import type { Keyring } from './key-ring.js';
 
 const proto = protocol.temporal.api.common.v1.Payload;
 
@@ -24,7 +24,7 @@ export class PayloadSealedError extends Error {
  * key ID is stored in plaintext metadata and authenticated as associated data. Unencrypted payloads are decoded
  * unchanged, so that encryption can be enabled while runs are in progress and manually sent signals still work.
  */
-export function createEncryptionCodec(keys: KeyRing): PayloadCodec {
+export function createEncryptionCodec(keys: Keyring): PayloadCodec {
   return {
     async encode(payloads) {
       if (payloads.length === 0) return payloads;
@@ -32,22 +32,22 @@ export function createEncryptionCodec(keys: KeyRing): PayloadCodec {
       return payloads.map((payload) => {
         const nonce = randomBytes(NONCE_BYTES);
         const cipher = createCipheriv(ALGORITHM, key.secret, nonce).setAAD(Buffer.from(key.id));
-        const sealed = [nonce, cipher.update(proto.encode(payload).finish()), cipher.final()];
+        const encrypted = [nonce, cipher.update(proto.encode(payload).finish()), cipher.final()];
         return {
           metadata: {
             encoding: Buffer.from(ENCRYPTED),
             [CIPHER]: Buffer.from(CIPHER_NAME),
             [KEY_ID]: Buffer.from(key.id),
           },
-          data: Buffer.concat([...sealed, cipher.getAuthTag()]),
+          data: Buffer.concat([...encrypted, cipher.getAuthTag()]),
         };
       });
     },
-    decode: (payloads) => Promise.all(payloads.map((payload) => open(payload, keys))),
+    decode: (payloads) => Promise.all(payloads.map((payload) => decryptPayload(payload, keys))),
   };
 }
 
-async function open(payload: Payload, keys: KeyRing): Promise<Payload> {
+async function decryptPayload(payload: Payload, keys: Keyring): Promise<Payload> {
   if (text(payload.metadata?.['encoding']) !== ENCRYPTED) return payload;
   const id = text(payload.metadata?.[KEY_ID]);
   const key = await keys.find(id);
@@ -64,8 +64,8 @@ async function open(payload: Payload, keys: KeyRing): Promise<Payload> {
     })
       .setAAD(Buffer.from(id))
       .setAuthTag(data.subarray(-TAG_BYTES));
-    const clear = [decipher.update(data.subarray(NONCE_BYTES, -TAG_BYTES)), decipher.final()];
-    return proto.decode(Buffer.concat(clear));
+    const plaintext = [decipher.update(data.subarray(NONCE_BYTES, -TAG_BYTES)), decipher.final()];
+    return proto.decode(Buffer.concat(plaintext));
   } catch (error) {
     throw new PayloadSealedError(
       `cannot decrypt a payload with the key "${id}": the payload is corrupted, or was encrypted with a different key of the same id`,

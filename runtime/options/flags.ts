@@ -1,7 +1,7 @@
 /** Parses a component's flags as strings and generates its help. */
 import { Command, CommanderError, Option as Flag } from 'commander';
-import { advertised, variablesOf } from './option.js';
-import type { Option, OptionTable, Program } from './option.js';
+import { listDocumentedOptions, environmentVariablesFor } from './option.js';
+import type { Option, OptionTable, ComponentDefinition } from './option.js';
 
 /** The raw flag values by option name, the help text, or a parse error. */
 export type Flags =
@@ -14,15 +14,15 @@ const HELP_COLUMNS = 120;
 
 /** Parses a command line. The options interpret the values. */
 export function parseFlags(
-  program: Pick<Program<OptionTable>, 'name' | 'summary' | 'options' | 'prefix'>,
+  program: Pick<ComponentDefinition<OptionTable>, 'name' | 'summary' | 'options' | 'prefix'>,
   argv: readonly string[],
 ): Flags {
   const flags = new Map(
-    Object.entries(program.options).map(([name, option]) => [name, flagOf(name, option)]),
+    Object.entries(program.options).map(([name, option]) => [name, buildFlag(name, option)]),
   );
   let text = '';
   const command = new Command(program.name)
-    .description(`${program.summary}\n${aboutVariables(program)}`)
+    .description(`${program.summary}\n${describeEnvironmentVariables(program)}`)
     .usage('[options]')
     .helpOption('--help', 'show this help')
     .exitOverride()
@@ -36,7 +36,9 @@ export function parseFlags(
   try {
     // Strip the value of an unknown flag, so that suggestions match on the name and the value never appears in an
     // error.
-    const words = argv.map((word) => (VALUED.test(word) && !isKnown(word) ? word.replace(/=.*/s, '') : word));
+    const words = argv.map((word) =>
+      FLAG_WITH_VALUE.test(word) && !isKnown(word) ? word.replace(/=.*/s, '') : word,
+    );
     command.parse(words, { from: 'user' });
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
@@ -53,19 +55,25 @@ export function parseFlags(
   return { kind: 'flags', given };
 }
 
-const VALUED = /^--[^=]+=/;
+const FLAG_WITH_VALUE = /^--[^=]+=/;
 
-function aboutVariables({ options, prefix }: Pick<Program<OptionTable>, 'options' | 'prefix'>): string {
-  const [[name, option]] = advertised(options) as [[string, Option<unknown>]];
-  const [variable] = variablesOf(name, option, prefix);
+function describeEnvironmentVariables({
+  options,
+  prefix,
+}: Pick<ComponentDefinition<OptionTable>, 'options' | 'prefix'>): string {
+  const [[name, option]] = listDocumentedOptions(options) as [[string, Option<unknown>]];
+  const [variable] = environmentVariablesFor(name, option, prefix);
   return `Each option can also be set with an environment variable, such as ${variable} for --${name}. Flags take precedence.`;
 }
 
-function flagOf(name: string, option: Option<unknown>): Flag {
-  const { type, means, absentText, group, hidden, leaving } = option;
+function buildFlag(name: string, option: Option<unknown>): Flag {
+  const { type, description, absentText, group, hidden, deprecated } = option;
   const value = type.isSwitch === true ? `[${type.placeholder}]` : `<${type.placeholder}>`;
   const also = option.variables === undefined ? [] : [`env: ${option.variables.join(', ')}`];
   const notes = [...(absentText === undefined ? [] : [`default: ${absentText}`]), ...also];
-  const flag = new Flag(`--${name} ${value}`, notes.length === 0 ? means : `${means} (${notes.join('; ')})`);
-  return flag.helpGroup(`${group}:`).hideHelp(hidden === true || leaving !== undefined);
+  const flag = new Flag(
+    `--${name} ${value}`,
+    notes.length === 0 ? description : `${description} (${notes.join('; ')})`,
+  );
+  return flag.helpGroup(`${group}:`).hideHelp(hidden === true || deprecated !== undefined);
 }

@@ -1,7 +1,7 @@
 /** Defines the settings of a component. Each setting has a flag and an environment variable. */
 
 /** A parsed value, or a description of what was expected. */
-export type Reading<T> = { value: T } | { problem: string };
+export type OptionParseResult<T> = { value: T } | { problem: string };
 
 /** The type of an option's value, with its parser. */
 export interface ValueType<T> {
@@ -11,13 +11,13 @@ export interface ValueType<T> {
   readonly isSwitch?: true;
   /** How an empty string is handled: as unset (the default), or parsed like any other value, which may reject it. */
   readonly onEmpty?: 'unset' | 'read';
-  read(text: string): Reading<T>;
+  read(text: string): OptionParseResult<T>;
 }
 
 /** The user-facing documentation of an option. */
-export interface OptionText {
+export interface OptionDocs {
   /** A short phrase that describes the option. */
-  readonly means: string;
+  readonly description: string;
   /** The manual page with more details, such as `encryption.md`. */
   readonly see?: string;
   /**
@@ -27,12 +27,12 @@ export interface OptionText {
   readonly variables?: readonly string[];
   /** Accepted but undocumented. For tests that shorten a delay, or for debugging Drover. */
   readonly hidden?: true;
-  /** Marks an option that the next release removes. The text explains what to do instead. */
-  readonly leaving?: string;
+  /** Marks a deprecated option, which is still accepted. The text explains what to do instead. */
+  readonly deprecated?: string;
 }
 
 /** An option of a component. Its name is its key in the table, and its flag is `--<name>`. */
-export interface Option<T> extends OptionText {
+export interface Option<T> extends OptionDocs {
   readonly type: ValueType<unknown>;
   /** The heading under which the help and the manual list it. */
   readonly group: string;
@@ -40,7 +40,7 @@ export interface Option<T> extends OptionText {
   readonly absent: T;
   /** The default as shown in help. */
   readonly absentText: string | undefined;
-  readonly read: (text: string) => Reading<T>;
+  readonly read: (text: string) => OptionParseResult<T>;
 }
 
 /** A component's options by name, such as `plan-wait`. */
@@ -52,7 +52,7 @@ export type OptionValues<O extends OptionTable> = {
 };
 
 /** A component and its options. */
-export interface Program<O extends OptionTable> {
+export interface ComponentDefinition<O extends OptionTable> {
   readonly name: string;
   /** A one-sentence description. */
   readonly summary: string;
@@ -74,14 +74,14 @@ export interface Program<O extends OptionTable> {
  * @param byDefault the default, written as a user would write it
  * @throws Error if the default is invalid for the type
  */
-export function setting<T>(type: ValueType<T>, byDefault: string, text: OptionText): Option<T> {
-  const reading = type.read(byDefault);
-  if ('problem' in reading) throw new Error(`default "${byDefault}": ${reading.problem}`);
+export function setting<T>(type: ValueType<T>, byDefault: string, text: OptionDocs): Option<T> {
+  const parsed = type.read(byDefault);
+  if ('problem' in parsed) throw new Error(`default "${byDefault}": ${parsed.problem}`);
   return {
     ...text,
     type,
     group: '',
-    absent: reading.value,
+    absent: parsed.value,
     absentText: byDefault === '' ? undefined : byDefault,
     read: (given) => type.read(given),
   };
@@ -94,7 +94,7 @@ export function setting<T>(type: ValueType<T>, byDefault: string, text: OptionTe
  */
 export function optional<T>(
   type: ValueType<T>,
-  { otherwise, ...text }: OptionText & { otherwise?: string },
+  { otherwise, ...text }: OptionDocs & { otherwise?: string },
 ): Option<T | undefined> {
   return {
     ...text,
@@ -116,12 +116,14 @@ export const group = <O extends OptionTable>(heading: string, options: O): O =>
   ) as O;
 
 /** Returns the environment variables that set an option, in order of precedence. */
-export const variablesOf = (
+export const environmentVariablesFor = (
   name: string,
-  { variables }: OptionText,
+  { variables }: OptionDocs,
   prefix: string = DEFAULT_PREFIX,
 ): readonly string[] => variables ?? [`${prefix}_${name.toUpperCase().replaceAll('-', '_')}`];
 
 /** Returns the options that are neither hidden nor deprecated. */
-export const advertised = (options: OptionTable): [string, Option<unknown>][] =>
-  Object.entries(options).filter(([, { hidden, leaving }]) => hidden === undefined && leaving === undefined);
+export const listDocumentedOptions = (options: OptionTable): [string, Option<unknown>][] =>
+  Object.entries(options).filter(
+    ([, { hidden, deprecated }]) => hidden === undefined && deprecated === undefined,
+  );

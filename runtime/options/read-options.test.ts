@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { group, optional, setting } from './option.js';
-import type { Program } from './option.js';
+import type { ComponentDefinition } from './option.js';
 import { readOptions } from './read-options.js';
 import { count, listOf, matching, oneOf, onOff, path, port, text, valueType } from './types.js';
 
@@ -9,21 +9,21 @@ const seconds = valueType('duration', 'a duration such as 30s', (value) =>
 );
 const options = {
   ...group('Pace', {
-    wait: setting(seconds, '30s', { means: 'how long to wait' }),
-    places: setting(count({ max: 10 }), '4', { means: 'places' }),
-    mode: setting(oneOf('Fast', 'Slow'), 'Fast', { means: 'how' }),
-    old: setting(count(), '1', { means: 'old', leaving: 'nobody needs it' }),
-    inner: setting(count(), '2', { means: 'inner', hidden: true }),
+    wait: setting(seconds, '30s', { description: 'how long to wait' }),
+    places: setting(count({ max: 10 }), '4', { description: 'places' }),
+    mode: setting(oneOf('Fast', 'Slow'), 'Fast', { description: 'how' }),
+    old: setting(count(), '1', { description: 'old', deprecated: 'nobody needs it' }),
+    inner: setting(count(), '2', { description: 'inner', hidden: true }),
   }),
   ...group('Doors', {
-    'webhook-port': optional(port, { means: 'port', otherwise: 'none' }),
-    open: setting(onOff, 'false', { means: 'open' }),
-    keys: optional(path, { means: 'keys' }),
-    names: setting(listOf(matching('name', 'a name', /^[a-z]+$/)), 'a,b', { means: 'names' }),
-    build: optional(text, { means: 'build', variables: ['DROVER_BUILD', 'OTHER_BUILD'] }),
+    'webhook-port': optional(port, { description: 'port', otherwise: 'none' }),
+    open: setting(onOff, 'false', { description: 'open' }),
+    keys: optional(path, { description: 'keys' }),
+    names: setting(listOf(matching('name', 'a name', /^[a-z]+$/)), 'a,b', { description: 'names' }),
+    build: optional(text, { description: 'build', variables: ['DROVER_BUILD', 'OTHER_BUILD'] }),
   }),
 };
-const program: Program<typeof options> = {
+const program: ComponentDefinition<typeof options> = {
   name: 'program',
   summary: 'Does what it does.',
   options,
@@ -101,7 +101,7 @@ describe('options', () => {
     expect(read(['--old=5', '--inner=6'])).toMatchObject({
       kind: 'values',
       values: { old: 5, inner: 6 },
-      warnings: ['--old is deprecated and will be removed in the next release: nobody needs it; remove it'],
+      warnings: ['--old is deprecated: nobody needs it; remove it'],
     });
     const help = read(['--help']);
     const shown = help.kind === 'help' ? help.text : '';

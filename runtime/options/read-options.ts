@@ -1,9 +1,9 @@
 import { parseFlags } from './flags.js';
-import { DEFAULT_PREFIX, variablesOf } from './option.js';
-import type { Option, OptionTable, OptionValues, Program } from './option.js';
+import { DEFAULT_PREFIX, environmentVariablesFor } from './option.js';
+import type { Option, OptionTable, OptionValues, ComponentDefinition } from './option.js';
 
 /** The result of reading a component's flags and environment variables. */
-export type Read<V> =
+export type ReadOptionsResult<V> =
   | {
       kind: 'values';
       values: V;
@@ -33,10 +33,10 @@ const SERVICE_ADDRESS = /^(tcp|udp|sctp):\/\/\S+:\d+$/;
  * @param argv the arguments, without the executable and script
  */
 export function readOptions<O extends OptionTable>(
-  program: Program<O>,
+  program: ComponentDefinition<O>,
   argv: readonly string[],
   env: Environment,
-): Read<OptionValues<O>> {
+): ReadOptionsResult<OptionValues<O>> {
   const flags = parseFlags(program, argv);
   if (flags.kind === 'help') return flags;
   if (flags.kind === 'invalid') return { kind: 'invalid', problems: [flags.problem] };
@@ -45,27 +45,29 @@ export function readOptions<O extends OptionTable>(
   const values: Record<string, unknown> = {};
   for (const [name, option] of Object.entries<Option<unknown>>(program.options)) {
     values[name] = option.absent;
-    const source = sourceOf({
+    const source = findSource({
       flag: `--${name}`,
       text: flags.given.get(name),
-      variables: variablesOf(name, option, program.prefix),
-      takesEmpty: option.type.onEmpty === 'read',
+      variables: environmentVariablesFor(name, option, program.prefix),
+      acceptsEmpty: option.type.onEmpty === 'read',
       env,
     });
     if (source === undefined) continue;
-    const reading = option.read(source.text);
-    if ('problem' in reading) problems.push(`${written(source)}: ${reading.problem}`);
-    else values[name] = reading.value;
-    if (option.leaving !== undefined)
-      warnings.push(
-        `${source.by} is deprecated and will be removed in the next release: ${option.leaving}; remove it`,
-      );
+    const parsed = option.read(source.text);
+    if ('problem' in parsed) problems.push(`${formatSource(source)}: ${parsed.problem}`);
+    else values[name] = parsed.value;
+    if (option.deprecated !== undefined)
+      warnings.push(`${source.by} is deprecated: ${option.deprecated}; remove it`);
   }
   // The option table determines the type of each value.
   const typed = values as OptionValues<O>;
   if (problems.length === 0) problems.push(...(program.check?.(typed) ?? []));
   if (problems.length > 0) return { kind: 'invalid', problems };
-  return { kind: 'values', values: typed, warnings: [...warnings, ...misspelt(program, env)] };
+  return {
+    kind: 'values',
+    values: typed,
+    warnings: [...warnings, ...warnAboutMisspelledVariables(program, env)],
+  };
 }
 
 /** Where a value comes from. */
@@ -77,17 +79,17 @@ interface Source {
   or: string;
 }
 
-function sourceOf(option: {
+function findSource(option: {
   flag: string;
   /** The flag's value, if given. */
   text: string | undefined;
   variables: readonly string[];
-  takesEmpty: boolean;
+  acceptsEmpty: boolean;
   env: Environment;
 }): Source | undefined {
-  const { flag, text, variables, takesEmpty, env } = option;
+  const { flag, text, variables, acceptsEmpty, env } = option;
   const isSet = (given: string | undefined): given is string =>
-    given !== undefined && (given !== '' || takesEmpty);
+    given !== undefined && (given !== '' || acceptsEmpty);
   if (isSet(text)) return { text, by: flag, or: variables[0] ?? '' };
   for (const variable of variables) {
     const value = env[variable];
@@ -98,19 +100,21 @@ function sourceOf(option: {
   return undefined;
 }
 
-function written({ text, by, or }: Source): string {
+function formatSource({ text, by, or }: Source): string {
   const shown = text.length <= MAX_SHOWN_CHARACTERS ? text : `${text.slice(0, MAX_SHOWN_CHARACTERS - 1)}…`;
   return `${by}=${JSON.stringify(shown)} (or ${or})`;
 }
 
 /** Warns about unknown environment variables whose names are close to a known one. */
-function misspelt(
-  program: Pick<Program<OptionTable>, 'options' | 'prefix' | 'editDistance'>,
+function warnAboutMisspelledVariables(
+  program: Pick<ComponentDefinition<OptionTable>, 'options' | 'prefix' | 'editDistance'>,
   env: Environment,
 ): string[] {
   const { options, prefix = DEFAULT_PREFIX, editDistance } = program;
   if (editDistance === undefined) return [];
-  const known = Object.entries(options).flatMap(([name, option]) => variablesOf(name, option, prefix));
+  const known = Object.entries(options).flatMap(([name, option]) =>
+    environmentVariablesFor(name, option, prefix),
+  );
   return Object.keys(env)
     .filter((name) => name.startsWith(`${prefix}_`) && !known.includes(name) && !SERVICE_LINK.test(name))
     .flatMap((name) => {

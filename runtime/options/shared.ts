@@ -15,16 +15,19 @@ const unsealedUntil: ValueType<Date> = {
 
 /** Options that select the cluster, the installation and the identity to act as. */
 export const INSTALLATION = group('Installation', {
-  kubeconfig: optional(path, { means: 'path to a kubeconfig file', otherwise: "the pod's service account" }),
+  kubeconfig: optional(path, {
+    description: 'path to a kubeconfig file',
+    otherwise: "the pod's service account",
+  }),
   namespace: optional(
     { ...text, placeholder: 'name' },
     {
-      means: 'namespace of the installation, which holds its Secrets',
+      description: 'namespace of the installation, which holds its Secrets',
       otherwise: "the pod's namespace, or drover-system",
     },
   ),
   'controller-identity': setting(onOff, 'false', {
-    means:
+    description:
       "allow plans without a service account to use the controller's own permissions; must match on the bridge and the worker",
     see: 'plans/permissions.md',
   }),
@@ -35,16 +38,17 @@ export const IAC_SERVER = group('Terraform runs', {
   'iac-server-url': optional(
     { ...text, placeholder: 'url' },
     {
-      means: 'URL of drover-server, such as https://drover-server:8444; http is allowed only on loopback',
+      description:
+        'URL of drover-server, such as https://drover-server:8444; http is allowed only on loopback',
       otherwise: 'Terraform runs wait and report the missing setting',
       see: 'terraform/server.md',
     },
   ),
   'iac-server-token': optional(path, {
-    means: 'file with the bearer token for drover-server; read again for each request',
+    description: 'file with the bearer token for drover-server; read again for each request',
   }),
   'iac-server-ca': optional(path, {
-    means: 'file with the CA certificates used to verify drover-server',
+    description: 'file with the CA certificates used to verify drover-server',
     otherwise: 'the system trust store',
   }),
 });
@@ -63,25 +67,25 @@ const account: ValueType<{ namespace: string; name: string }> = {
 /** Options for the Ramen hub. */
 export const RAMEN = group('Placements', {
   'ramen-namespace': setting({ ...text, placeholder: 'name' }, 'ramen-system', {
-    means: "namespace of the Ramen hub operator's configuration and Lease",
+    description: "namespace of the Ramen hub operator's configuration and Lease",
   }),
 });
 
 /** The identity that the worker uses on the hub, and the namespaces that it trusts there. */
 export const PLACEMENT_ACCOUNT = group('Placements', {
   'placement-service-account': optional(account, {
-    means: 'service account used for placement writes on the hub',
+    description: 'service account used for placement writes on the hub',
     otherwise: 'placements fail with Forbidden, unless --controller-identity is set',
   }),
   'gitops-namespaces': setting(listOf({ ...text, placeholder: 'name' }), 'openshift-gitops,argocd', {
-    means: 'hub namespaces whose ApplicationSets may request protection of another namespace',
+    description: 'hub namespaces whose ApplicationSets may request protection of another namespace',
   }),
 });
 
 /** The identity that the worker uses for migrations. */
 export const MIGRATION_ACCOUNT = group('Migrations', {
   'migration-service-account': optional(account, {
-    means: 'service account used to read hubs and issue credentials for migrations',
+    description: 'service account used to read hubs and issue credentials for migrations',
     otherwise: 'migrations fail, unless --controller-identity is set',
     see: 'hub-migration/overview.md',
   }),
@@ -90,17 +94,17 @@ export const MIGRATION_ACCOUNT = group('Migrations', {
 /** Keys that encrypt and seal Temporal payloads. */
 export const KEYS = group('Encryption and seals', {
   'encryption-keys': optional(path, {
-    means: 'directory of the keys used to encrypt Temporal payloads',
+    description: 'directory of the keys used to encrypt Temporal payloads',
     otherwise: 'payloads are not encrypted',
     see: 'operate/encryption.md',
   }),
   'seal-ring': optional(path, {
-    means: 'file with the seal keyring',
+    description: 'file with the seal keyring',
     otherwise: "Secret drover-seal in the installation's namespace",
     see: 'operate/seal-keys.md',
   }),
   'accept-unsealed-until': optional(unsealedUntil, {
-    means: 'time, at most 24h ahead, until which runs started by a release without seals may continue',
+    description: 'time, at most 24h ahead, until which runs started by a release without seals may continue',
     see: 'operate/seal-keys.md',
   }),
 });
@@ -114,35 +118,35 @@ type ProbeOptions = Record<'health-host' | 'log-level', Option<string>> &
  *
  * @param healthPort describes the default of `--health-port` in help
  */
-export const probes = (healthPort: string): ProbeOptions =>
+export const probeOptions = (healthPort: string): ProbeOptions =>
   group('Probes, metrics, profiling and logging', {
     'health-host': setting(host, '127.0.0.1', {
-      means: 'bind address for probes and metrics; use 0.0.0.0 in a pod',
+      description: 'bind address for probes and metrics; use 0.0.0.0 in a pod',
     }),
     'health-port': optional(port, {
-      means: 'port for /healthz, /readyz and /metrics',
+      description: 'port for /healthz, /readyz and /metrics',
       otherwise: healthPort,
     }),
     'metrics-port': optional(port, {
-      means: 'additional port for the same endpoints; may equal --health-port',
+      description: 'additional port for the same endpoints; may equal --health-port',
     }),
     'metrics-exemplars': setting(onOff, 'false', {
-      means:
+      description:
         'attach trace exemplars to histogram buckets and serve metrics in OpenMetrics format; requires tracing',
       see: 'operate/observability.md#exemplars',
     }),
     'profile-port': optional(port, {
-      means: 'loopback-only port on which authorized users can profile the process',
+      description: 'loopback-only port on which authorized users can profile the process',
       otherwise: 'none',
       see: 'operate/observability.md#profiles',
     }),
     'log-level': setting(oneOf('trace', 'debug', 'info', 'warn', 'error', 'fatal'), 'info', {
-      means: 'minimum log level; logs are written to standard output as JSON',
+      description: 'minimum log level; logs are written to standard output as JSON',
     }),
   });
 
 /** The ports that every component can listen on, by flag. Probes and metrics may share one. */
-export const portsOf = (
+export const probePortsByFlag = (
   values: Readonly<Record<'health-port' | 'metrics-port' | 'profile-port', number | undefined>>,
 ): Record<string, number | undefined> => ({
   '--health-port': values['health-port'],
@@ -151,7 +155,7 @@ export const portsOf = (
 });
 
 /** Reports flags that are set to the same port. */
-export function portClashes(ports: Readonly<Record<string, number | undefined>>): string[] {
+export function findPortConflicts(ports: Readonly<Record<string, number | undefined>>): string[] {
   const taken = new Map<number, string>();
   return Object.entries(ports).flatMap(([flag, port]) => {
     if (port === undefined || port === 0) return [];

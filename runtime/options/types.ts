@@ -41,8 +41,8 @@ export const count = ({ min = 1, max }: { min?: number; max?: number } = {}): Va
     max === undefined ? `an integer of at least ${min}` : `an integer from ${min} to ${max}`,
     (value) => {
       const number = Number(value.trim() === '' ? NaN : value);
-      const isIn = Number.isInteger(number) && number >= min && (max === undefined || number <= max);
-      return isIn ? number : undefined;
+      const isInRange = Number.isInteger(number) && number >= min && (max === undefined || number <= max);
+      return isInRange ? number : undefined;
     },
   );
 
@@ -72,9 +72,9 @@ export const listOf = <T>(item: ValueType<T>): ValueType<T[]> => ({
     const values: T[] = [];
     for (const part of list.split(',').map((each) => each.trim())) {
       if (part === '') continue;
-      const reading = item.read(part);
-      if ('problem' in reading) return { problem: `${JSON.stringify(part)}: ${reading.problem}` };
-      values.push(reading.value);
+      const parsed = item.read(part);
+      if ('problem' in parsed) return { problem: `${JSON.stringify(part)}: ${parsed.problem}` };
+      values.push(parsed.value);
     }
     return { value: values };
   },

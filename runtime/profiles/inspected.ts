@@ -11,7 +11,7 @@ export interface InspectedThread {
 /** How long to wait for worker threads to attach, in milliseconds. */
 const ATTACH_MS = 500;
 
-interface Answer {
+interface InspectorResponse {
   id?: number;
   result?: unknown;
   error?: { message: string };
@@ -44,12 +44,12 @@ async function otherThreads(
   session: Session,
   post: <R>(method: string, params?: object) => Promise<R>,
 ): Promise<InspectedThread[]> {
-  const waiting = new Map<string, (answer: Answer) => void>();
+  const waiting = new Map<string, (response: InspectorResponse) => void>();
   const threads: InspectedThread[] = [];
   let sent = 0;
   session.on('NodeWorker.receivedMessageFromWorker', ({ params: { sessionId, message } }) => {
-    const answer = JSON.parse(message) as Answer;
-    waiting.get(`${sessionId}/${answer.id ?? ''}`)?.(answer);
+    const response = JSON.parse(message) as InspectorResponse;
+    waiting.get(`${sessionId}/${response.id ?? ''}`)?.(response);
   });
   session.on('NodeWorker.attachedToWorker', ({ params: { sessionId, workerInfo } }) => {
     threads.push({

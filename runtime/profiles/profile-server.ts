@@ -35,7 +35,7 @@ const PATHS = {
   '/drover/profiles/heap': 'heap',
   '/drover/profiles/heapsnapshot': 'heapsnapshot',
 } as const;
-type What = (typeof PATHS)[keyof typeof PATHS];
+type ProfileType = (typeof PATHS)[keyof typeof PATHS];
 
 const HELP = `GET /drover/profiles/cpu?seconds=${DEFAULT_SECONDS}&thread=main    .cpuprofile: CPU time
 GET /drover/profiles/heap?seconds=${DEFAULT_SECONDS}&thread=main   .heapprofile: allocation sites of live memory
@@ -55,7 +55,7 @@ export async function serveProfiles(options: {
   const { log } = options;
   const state: State = { isBusy: false };
   const server = createServer({ requestTimeout: 10_000, headersTimeout: 10_000 }, (request, response) => {
-    answer(request, response, { ...options, state }).catch((error: unknown) => {
+    handleRequest(request, response, { ...options, state }).catch((error: unknown) => {
       log.warn({ err: error }, 'failed to take a profile');
       if (response.headersSent) response.destroy();
       else send(response, 500, errorMessage(error));
@@ -78,12 +78,16 @@ interface Context {
   state: State;
 }
 
-async function answer(request: IncomingMessage, response: ServerResponse, context: Context): Promise<void> {
+async function handleRequest(
+  request: IncomingMessage,
+  response: ServerResponse,
+  context: Context,
+): Promise<void> {
   const { pathname: path, searchParams } = requestUrl(request);
   const what = Object.hasOwn(PATHS, path) ? PATHS[path as keyof typeof PATHS] : undefined;
   if (what === undefined) return send(response, 404, HELP);
   if (request.method !== 'GET') return send(response, 405, 'method not allowed; use GET');
-  const review = await judge(request, path, context.authorize);
+  const review = await authorizeRequest(request, path, context.authorize);
   if (review.kind === 'refused') {
     if (review.status === 401) response.setHeader('www-authenticate', 'Bearer');
     return send(response, review.status, review.message);
@@ -92,13 +96,13 @@ async function answer(request: IncomingMessage, response: ServerResponse, contex
     return send(response, 409, 'another profile is being taken; try again when it has finished');
   context.state.isBusy = true;
   try {
-    await take(what, searchParams, { response, user: review.user, ...context });
+    await sendProfile(what, searchParams, { response, user: review.user, ...context });
   } finally {
     context.state.isBusy = false;
   }
 }
 
-async function judge(
+async function authorizeRequest(
   { headers }: IncomingMessage,
   path: string,
   authorize: AuthorizeProfile,
@@ -116,8 +120,8 @@ async function judge(
   }
 }
 
-async function take(
-  what: What,
+async function sendProfile(
+  what: ProfileType,
   query: URLSearchParams,
   { response, user, name, log }: Context & { response: ServerResponse; user: string },
 ): Promise<void> {
@@ -139,15 +143,17 @@ async function take(
       400,
       `seconds=${JSON.stringify(query.get('seconds'))}: expected an integer from 1 to ${MAX_SECONDS}`,
     );
-  const gone = new AbortController();
+  const disconnected = new AbortController();
   response.once('close', () => {
-    gone.abort();
+    disconnected.abort();
   });
-  const profile = await takeProfile({ what, seconds, thread }, gone.signal).catch((error: unknown) => {
-    // The client has disconnected.
-    if (gone.signal.aborted) return 'gone' as const;
-    throw error;
-  });
+  const profile = await takeProfile({ what, seconds, thread }, disconnected.signal).catch(
+    (error: unknown) => {
+      // The client has disconnected.
+      if (disconnected.signal.aborted) return 'gone' as const;
+      throw error;
+    },
+  );
   if (profile === 'gone') return;
   if (profile === undefined)
     return send(

@@ -5,7 +5,7 @@
 import { loadClientConfigProfile, toClientOptions } from '@temporalio/envconfig';
 import type { ClientConfigProfile, ClientConnectConfig } from '@temporalio/envconfig';
 import { errorMessage } from '../../api/core/errors.js';
-import { checkAuthorities, checkPair, readPem } from '../pem.js';
+import { validateCaBundle, validateKeyPair, readPem } from '../pem.js';
 import type { Pem } from '../pem.js';
 
 /** Temporal's address, namespace and credentials. */
@@ -50,7 +50,7 @@ export function readTemporalConfig(env?: Record<string, string>, now = new Date(
 
 function checkTls(tls: Tls, now: Date): void {
   const { serverCACert, clientCert, clientKey } = tls;
-  if (serverCACert !== undefined) checkAuthorities(read(serverCACert, CA), now);
+  if (serverCACert !== undefined) validateCaBundle(readTlsSource(serverCACert, CA), now);
   if (clientCert === undefined && clientKey === undefined) return;
   if (clientCert === undefined || clientKey === undefined) {
     const [given, other] = clientCert === undefined ? [KEY, CERT] : [CERT, KEY];
@@ -58,13 +58,13 @@ function checkTls(tls: Tls, now: Date): void {
       `${given.what} (${given.variable}_…) is set without ${other.what}: set ${other.variable}_PATH too, or neither`,
     );
   }
-  checkPair(read(clientCert, CERT), read(clientKey, KEY), now);
+  validateKeyPair(readTlsSource(clientCert, CERT), readTlsSource(clientKey, KEY), now);
 }
 
-function read(source: Source, { what, variable }: typeof CA): Pem {
+function readTlsSource(source: Source, { what, variable }: typeof CA): Pem {
   if ('path' in source) return readPem(source.path, `${what} (${variable}_PATH=${source.path})`);
   const text = typeof source.data === 'string' ? source.data : Buffer.from(source.data).toString();
-  return { called: `${what} (${variable}_DATA)`, text };
+  return { label: `${what} (${variable}_DATA)`, text };
 }
 
 const reasonOf = (error: unknown): string => errorMessage(error);

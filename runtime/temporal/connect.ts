@@ -3,8 +3,8 @@ import { NativeConnection } from '@temporalio/worker';
 import { errorMessage } from '../../api/core/errors.js';
 import { readTemporalConfig } from './config.js';
 import type { TemporalConfig } from './config.js';
-import { namespaceTrouble } from './namespace.js';
-import { explainUnreachable } from './unreachable.js';
+import { explainNamespaceError } from './namespace.js';
+import { explainTemporalUnreachable } from './unreachable.js';
 
 /**
  * Connects using the standard TEMPORAL_* variables or profile, and checks that the namespace exists. The client and the
@@ -19,13 +19,13 @@ export async function connectToTemporal(): Promise<TemporalConfig & { connection
   try {
     connection = await NativeConnection.connect(connectionOptions);
   } catch (error) {
-    const why = (await explainUnreachable(config)) ?? messageOf(error);
+    const why = (await explainTemporalUnreachable(config)) ?? messageOf(error);
     throw new Error(`Temporal at ${address} cannot be reached: ${why}`, { cause: error });
   }
   try {
     await connection.workflowService.describeNamespace({ namespace });
   } catch (error) {
-    const why = namespaceTrouble(error, { address, namespace });
+    const why = explainNamespaceError(error, { address, namespace });
     if (why === undefined) return { ...config, connection };
     await connection.close();
     throw new Error(why, { cause: error });

@@ -9,7 +9,7 @@ const UNAUTHENTICATED = 16;
  * @returns undefined if the error does not prove that the namespace is unusable, because a client can be allowed to use
  *   a namespace without being allowed to describe it
  */
-export function namespaceTrouble(
+export function explainNamespaceError(
   error: unknown,
   { address, namespace }: { address: string; namespace: string },
 ): string | undefined {

@@ -5,28 +5,31 @@ import { createServer as createTcp } from 'node:net';
 import type { SecureServerOptions } from 'node:http2';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { listen } from '../listen.js';
-import { issueCertificate, makeAuthority, validFor } from '../x509.js';
+import { issueCertificate, createCertificateAuthority, validFor } from '../x509.js';
 import type { KeyPair } from '../x509.js';
-import { explainUnreachable } from './unreachable.js';
+import { explainTemporalUnreachable } from './unreachable.js';
 
 const now = new Date();
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const open: Server[] = [];
-let authority: KeyPair;
-let stranger: KeyPair;
+let ca: KeyPair;
+let otherCa: KeyPair;
 let server: KeyPair;
 let expired: KeyPair;
 let client: KeyPair;
 beforeAll(async () => {
   const validity = validFor(now, DAY_MS);
-  [authority, stranger] = await Promise.all([makeAuthority('a', validity), makeAuthority('b', validity)]);
+  [ca, otherCa] = await Promise.all([
+    createCertificateAuthority('a', validity),
+    createCertificateAuthority('b', validity),
+  ]);
   const past = { notBefore: new Date(now.getTime() - DAY_MS), notAfter: new Date(now.getTime() - HOUR_MS) };
   const request = { commonName: 's', hosts: ['localhost'], usage: ['server'] as const };
   [server, expired, client] = await Promise.all([
-    issueCertificate(authority, { ...request, validity }),
-    issueCertificate(authority, { ...request, validity: past }),
-    issueCertificate(stranger, { commonName: 'c', usage: ['client'], validity }),
+    issueCertificate(ca, { ...request, validity }),
+    issueCertificate(ca, { ...request, validity: past }),
+    issueCertificate(otherCa, { commonName: 'c', usage: ['client'], validity }),
   ]);
 });
 const close = (): void => {
@@ -47,10 +50,10 @@ const tls = (ca: KeyPair, pair?: KeyPair) => ({
 });
 const explain = (
   address: string,
-  options: Parameters<typeof explainUnreachable>[0]['connectionOptions'] = {},
-) => explainUnreachable({ address, connectionOptions: options }, 1_000);
+  options: Parameters<typeof explainTemporalUnreachable>[0]['connectionOptions'] = {},
+) => explainTemporalUnreachable({ address, connectionOptions: options }, 1_000);
 
-describe('explainUnreachable', () => {
+describe('explainTemporalUnreachable', () => {
   it('explains a refused connection, an unknown host name and a timeout', async () => {
     const address = await serve(createTcp());
     close();
@@ -65,7 +68,7 @@ describe('explainUnreachable', () => {
     const { cert, key } = server;
     expect(await explain(await secure({ cert, key }))).toMatch(/requires TLS.*set TEMPORAL_TLS=true/);
     expect(await explain(await serve(createServer()))).toMatch(/not a Temporal frontend/);
-    expect(await explain(await serve(createHttp2()), { tls: tls(authority) })).toMatch(
+    expect(await explain(await serve(createHttp2()), { tls: tls(ca) })).toMatch(
       /does not use TLS: unset TEMPORAL_TLS/,
     );
   });
@@ -73,34 +76,32 @@ describe('explainUnreachable', () => {
   it('explains server certificate errors', async () => {
     const { cert, key } = server;
     const address = await secure({ cert, key });
-    expect(await explain(address, { tls: tls(stranger) })).toMatch(
+    expect(await explain(address, { tls: tls(otherCa) })).toMatch(
       /signed by an untrusted CA: set TEMPORAL_TLS_SERVER_CA_CERT_PATH/,
     );
-    expect(await explain(address, { tls: { ...tls(authority), serverNameOverride: 'else' } })).toMatch(
+    expect(await explain(address, { tls: { ...tls(ca), serverNameOverride: 'else' } })).toMatch(
       /not valid for "else": set TEMPORAL_TLS_SERVER_NAME/,
     );
-    expect(
-      await explain(await secure({ cert: expired.cert, key: expired.key }), { tls: tls(authority) }),
-    ).toMatch(/server certificate has expired: renew it/);
+    expect(await explain(await secure({ cert: expired.cert, key: expired.key }), { tls: tls(ca) })).toMatch(
+      /server certificate has expired: renew it/,
+    );
   });
 
   it.each(['TLSv1.2', 'TLSv1.3'] as const)(
     'explains client certificate errors with %s',
     async (maxVersion) => {
       const { cert, key } = server;
-      const address = await secure({ cert, key, ca: authority.cert, requestCert: true, maxVersion });
-      expect(await explain(address, { tls: tls(authority) })).toMatch(
+      const address = await secure({ cert, key, ca: ca.cert, requestCert: true, maxVersion });
+      expect(await explain(address, { tls: tls(ca) })).toMatch(
         /requires a client certificate: set TEMPORAL_TLS_CLIENT_CERT_PATH/,
       );
-      expect(await explain(address, { tls: tls(authority, client) })).toMatch(
-        /rejected the client certificate/,
-      );
+      expect(await explain(address, { tls: tls(ca, client) })).toMatch(/rejected the client certificate/);
     },
   );
 
   it('returns undefined when an HTTP/2 server responds', async () => {
     const { cert, key } = server;
     expect(await explain(await serve(createHttp2()))).toBeUndefined();
-    expect(await explain(await secure({ cert, key }), { tls: tls(authority) })).toBeUndefined();
+    expect(await explain(await secure({ cert, key }), { tls: tls(ca) })).toBeUndefined();
   });
 });

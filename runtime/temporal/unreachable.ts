@@ -12,16 +12,16 @@ const TIMEOUT_MS = 5_000;
 const DEFAULT_PORT = 7233;
 
 /** The HTTP/2 client preface, followed by an empty SETTINGS frame. */
-const GREETING = Buffer.concat([
+const HTTP2_PREFACE = Buffer.concat([
   Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'),
   Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]),
 ]);
 /** The type of the HTTP/2 SETTINGS frame, which a server sends first. */
-const SETTINGS = 4;
+const SETTINGS_FRAME = 4;
 /** The first byte of a TLS alert record. */
 const TLS_ALERT = 0x15;
 
-const SET_CA =
+const CA_HINT =
   'set TEMPORAL_TLS_SERVER_CA_CERT_PATH to the CA that signed it; if that CA is already set, a different server is responding at this address';
 const CLIENT_PAIR = 'TEMPORAL_TLS_CLIENT_CERT_PATH and TEMPORAL_TLS_CLIENT_KEY_PATH';
 
@@ -30,18 +30,18 @@ const CLIENT_PAIR = 'TEMPORAL_TLS_CLIENT_CERT_PATH and TEMPORAL_TLS_CLIENT_KEY_P
  *
  * @returns undefined if an HTTP/2 server responds, which means that the connection is not the problem
  */
-export function explainUnreachable(
+export function explainTemporalUnreachable(
   { address, connectionOptions }: Pick<TemporalConfig, 'address' | 'connectionOptions'>,
   timeoutMs = TIMEOUT_MS,
 ): Promise<string | undefined> {
-  const place = placeOf(address);
+  const target = parseAddress(address);
   const { tls } = connectionOptions;
   if (tls === undefined || tls === null || tls === false)
-    return greet(connect(place), 'connect', { explain: explainPlain, timeoutMs, address });
+    return probeHttp2(connect(target), 'connect', { explain: explainPlain, timeoutMs, address });
   const { serverNameOverride, serverRootCACertificate: ca, clientCertPair } = tls === true ? {} : tls;
-  const servername = serverNameOverride ?? place.host;
+  const servername = serverNameOverride ?? target.host;
   const options = {
-    ...place,
+    ...target,
     servername,
     ALPNProtocols: ['h2'],
     ...(ca !== undefined && { ca: Buffer.from(ca) }),
@@ -52,10 +52,10 @@ export function explainUnreachable(
   };
   const explain = (error: NodeJS.ErrnoException | undefined): string | undefined =>
     explainTls(error, { servername, hasClientCertificate: clientCertPair !== undefined });
-  return greet(connectTls(options), 'secureConnect', { explain, timeoutMs, address });
+  return probeHttp2(connectTls(options), 'secureConnect', { explain, timeoutMs, address });
 }
 
-function placeOf(address: string): { host: string; port: number } {
+function parseAddress(address: string): { host: string; port: number } {
   const url = new URL(`tcp://${address}`);
   return {
     host: url.hostname.replace(/^\[|\]$/g, ''),
@@ -64,7 +64,7 @@ function placeOf(address: string): { host: string; port: number } {
 }
 
 /** Sends the HTTP/2 preface and inspects the response. Some rejections arrive only after the TLS handshake. */
-function greet(
+function probeHttp2(
   socket: Socket | TLSSocket,
   ready: 'connect' | 'secureConnect',
   options: {
@@ -88,9 +88,9 @@ function greet(
     socket.on('error', (error: NodeJS.ErrnoException) => {
       end(explainNetwork(error, address) ?? explain(error) ?? error.message);
     });
-    socket.once(ready, () => socket.write(GREETING));
+    socket.once(ready, () => socket.write(HTTP2_PREFACE));
     socket.once('data', (data: Buffer) => {
-      end(data[3] === SETTINGS && data[0] !== TLS_ALERT ? undefined : explain(undefined));
+      end(data[3] === SETTINGS_FRAME && data[0] !== TLS_ALERT ? undefined : explain(undefined));
     });
     socket.once('end', () => {
       end(explain(undefined));
@@ -121,12 +121,12 @@ function explainTls(
   error: NodeJS.ErrnoException | undefined,
   { servername, hasClientCertificate }: { servername: string; hasClientCertificate: boolean },
 ): string | undefined {
-  const refusesUs = hasClientCertificate
+  const clientCertificateProblem = hasClientCertificate
     ? `the server rejected the client certificate: check that ${CLIENT_PAIR} are an unexpired pair that the server trusts`
     : `the server requires a client certificate: set ${CLIENT_PAIR}`;
   switch (error?.code) {
     case undefined:
-      return error === undefined ? refusesUs : undefined;
+      return error === undefined ? clientCertificateProblem : undefined;
     case 'CERT_HAS_EXPIRED':
       return 'the server certificate has expired: renew it on the server';
     case 'CERT_NOT_YET_VALID':
@@ -139,12 +139,12 @@ function explainTls(
     case 'SELF_SIGNED_CERT_IN_CHAIN':
     case 'DEPTH_ZERO_SELF_SIGNED_CERT':
     case 'CERT_SIGNATURE_FAILURE':
-      return `the server certificate is signed by an untrusted CA: ${SET_CA}`;
+      return `the server certificate is signed by an untrusted CA: ${CA_HINT}`;
     case 'ECONNRESET':
     case 'EPIPE':
-      return refusesUs;
+      return clientCertificateProblem;
     default:
-      if (/ALERT/.test(error?.code ?? '')) return refusesUs;
+      if (/ALERT/.test(error?.code ?? '')) return clientCertificateProblem;
       return /^(EPROTO|ERR_SSL_)/.test(error?.code ?? '')
         ? 'the server does not use TLS: unset TEMPORAL_TLS and the certificate variables, or correct TEMPORAL_ADDRESS'
         : undefined;

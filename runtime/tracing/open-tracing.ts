@@ -11,9 +11,9 @@ import type { Tracing } from './tracing.js';
 export async function openTracing(options: {
   program: string;
   env: Readonly<Record<string, string | undefined>>;
-  onTrouble: (message: string) => void;
+  onExportError: (message: string) => void;
 }): Promise<{ kind: 'open'; tracing: Tracing } | { kind: 'invalid'; problems: string[] }> {
-  const { program, env, onTrouble } = options;
+  const { program, env, onExportError } = options;
   const settings = readTraceSettings(env);
   switch (settings.kind) {
     case 'invalid':
@@ -25,7 +25,7 @@ export async function openTracing(options: {
       const { createTracing } = await import('./otel.js');
       return {
         kind: 'open',
-        tracing: await createTracing({ program, protocol: settings.protocol, onTrouble }),
+        tracing: await createTracing({ program, protocol: settings.protocol, onExportError }),
       };
     }
   }

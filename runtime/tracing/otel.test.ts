@@ -21,9 +21,9 @@ interface Span {
 }
 
 let server: Server;
-let answers = 200;
+let responseStatus = 200;
 const sent: Sent[] = [];
-const troubles: string[] = [];
+const problems: string[] = [];
 
 beforeEach(async () => {
   server = createServer((request, response) => {
@@ -31,7 +31,7 @@ beforeEach(async () => {
     request.setEncoding('latin1').on('data', (chunk: string) => (body += chunk));
     request.on('end', () => {
       sent.push({ type: request.headers['content-type'], body });
-      response.writeHead(answers).end('{}');
+      response.writeHead(responseStatus).end('{}');
     });
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -40,8 +40,8 @@ afterEach(() => {
   vi.unstubAllEnvs();
   server.close();
   sent.splice(0);
-  troubles.splice(0);
-  answers = 200;
+  problems.splice(0);
+  responseStatus = 200;
 });
 
 async function open(env: Record<string, string> = {}): Promise<Tracing> {
@@ -51,7 +51,7 @@ async function open(env: Record<string, string> = {}): Promise<Tracing> {
   const opened = await openTracing({
     program: 'drover-test',
     env: all,
-    onTrouble: (message) => troubles.push(message),
+    onExportError: (message) => problems.push(message),
   });
   if (opened.kind === 'invalid') throw new Error(opened.problems.join());
   return opened.tracing;
@@ -162,7 +162,7 @@ it('traces requests with method, host and status, and injects the trace header',
 });
 
 it('reports an export failure only once', async () => {
-  answers = 400;
+  responseStatus = 400;
   const tracing = await open(JSON_PROTOCOL);
   for (const name of ['a', 'b']) {
     await tracing.inSpan({ name }, () => Promise.resolve());
@@ -171,5 +171,5 @@ it('reports an export failure only once', async () => {
     });
   }
   await tracing.close();
-  expect(troubles).toHaveLength(1);
+  expect(problems).toHaveLength(1);
 });

@@ -28,8 +28,8 @@ import type { OpenSpan, SpanAttributes, SpanKind as Kind, TraceContext, Tracing 
 /** How long to wait for the last spans to be exported at shutdown, in milliseconds. */
 const CLOSE_MS = 5_000;
 /** Minimum interval between reports of export errors. */
-const TROUBLE_MS = 60_000;
-const MAX_TROUBLE_CHARACTERS = 300;
+const ERROR_REPORT_INTERVAL_MS = 60_000;
+const MAX_ERROR_CHARACTERS = 300;
 /**
  * Maximum length of an attribute value. Names are shorter, but any client that reaches a port can send longer values.
  */
@@ -51,10 +51,10 @@ const KINDS: Record<Kind, SpanKind> = {
 export async function createTracing(options: {
   program: string;
   protocol: TraceProtocol;
-  onTrouble: (message: string) => void;
+  onExportError: (message: string) => void;
 }): Promise<Tracing> {
-  tellTrouble(options.onTrouble);
-  const ids = createIds();
+  reportExportErrors(options.onExportError);
+  const ids = createIdGenerator();
   const provider = new BasicTracerProvider({
     resource: defaultResource()
       .merge(
@@ -65,7 +65,7 @@ export async function createTracing(options: {
         }),
       )
       .merge(detectResources({ detectors: [envDetector] })),
-    spanProcessors: [new BatchSpanProcessor(await exporterOf(options.protocol))],
+    spanProcessors: [new BatchSpanProcessor(await createExporter(options.protocol))],
     idGenerator: ids,
     spanLimits: { attributeValueLengthLimit: MAX_VALUE_CHARACTERS },
   });
@@ -75,9 +75,9 @@ export async function createTracing(options: {
 
   return {
     isOn: true,
-    current: () => placeOf(trace.getSpan(contexts.active())),
+    current: () => traceContextOf(trace.getSpan(contexts.active())),
     async inSpan({ name, kind = 'internal', attributes, parent, startedAt }, work) {
-      const above = parent === undefined ? contexts.active() : contextOf(parent);
+      const parentContext = parent === undefined ? contexts.active() : contextOf(parent);
       const span = tracer.startSpan(
         name,
         {
@@ -85,13 +85,13 @@ export async function createTracing(options: {
           ...(attributes !== undefined && { attributes }),
           ...(startedAt !== undefined && { startTime: startedAt }),
         },
-        above,
+        parentContext,
       );
       const { open, end } = openSpan(span);
       try {
-        return await contexts.with(trace.setSpan(above, span), () => work(open));
+        return await contexts.with(trace.setSpan(parentContext, span), () => work(open));
       } catch (error) {
-        open.fail(typeOf(error));
+        open.fail(errorTypeOf(error));
         throw error;
       } finally {
         end();
@@ -109,17 +109,17 @@ export async function createTracing(options: {
     },
     async close() {
       let timer: NodeJS.Timeout | undefined;
-      const late = new Promise<void>((resolve) => {
+      const timeout = new Promise<void>((resolve) => {
         timer = setTimeout(resolve, CLOSE_MS);
       });
-      await Promise.race([provider.shutdown().catch(() => undefined), late]);
+      await Promise.race([provider.shutdown().catch(() => undefined), timeout]);
       clearTimeout(timer);
       contexts.disable();
     },
   };
 }
 
-async function exporterOf(protocol: TraceProtocol): Promise<SpanExporter> {
+async function createExporter(protocol: TraceProtocol): Promise<SpanExporter> {
   switch (protocol) {
     case 'http/protobuf':
       return new (await import('@opentelemetry/exporter-trace-otlp-proto')).OTLPTraceExporter();
@@ -129,7 +129,7 @@ async function exporterOf(protocol: TraceProtocol): Promise<SpanExporter> {
 }
 
 /** Generates random IDs, except for spans whose ID was assigned before they are recorded. */
-function createIds(): IdGenerator & { next: (spanId: string) => void } {
+function createIdGenerator(): IdGenerator & { next: (spanId: string) => void } {
   const random = new RandomIdGenerator();
   let known: string | undefined;
   return {
@@ -146,9 +146,9 @@ function createIds(): IdGenerator & { next: (spanId: string) => void } {
 }
 
 function openSpan(span: Span): { open: OpenSpan; end: () => void } {
-  let isTold = true;
+  let shouldExport = true;
   const open: OpenSpan = {
-    context: placeOf(span),
+    context: traceContextOf(span),
     set: (attributes: SpanAttributes) => {
       span.setAttributes(attributes);
     },
@@ -156,14 +156,14 @@ function openSpan(span: Span): { open: OpenSpan; end: () => void } {
       fail(span, type);
     },
     drop: () => {
-      isTold = false;
+      shouldExport = false;
     },
   };
   return {
     open,
     // A span that never ends is never exported.
     end: () => {
-      if (isTold) span.end();
+      if (shouldExport) span.end();
     },
   };
 }
@@ -174,7 +174,7 @@ function fail(span: Span, type: string): void {
 }
 
 /** Returns a short type for an error. Its message is not used, because it may contain sensitive data. */
-function typeOf(error: unknown): string {
+function errorTypeOf(error: unknown): string {
   if (!(error instanceof Error)) return 'Error';
   const { type, reason } = error as { type?: unknown; reason?: unknown };
   return typeof type === 'string' ? type : typeof reason === 'string' ? reason : error.name;
@@ -182,7 +182,7 @@ function typeOf(error: unknown): string {
 
 const propagator = new W3CTraceContextPropagator();
 
-function placeOf(span: Span | undefined): TraceContext | undefined {
+function traceContextOf(span: Span | undefined): TraceContext | undefined {
   if (span === undefined) return undefined;
   const carrier: Record<string, string> = {};
   propagator.inject(trace.setSpan(ROOT_CONTEXT, span), carrier, defaultTextMapSetter);
@@ -191,23 +191,23 @@ function placeOf(span: Span | undefined): TraceContext | undefined {
   return { traceparent, ...(tracestate !== undefined && { tracestate }) };
 }
 
-const contextOf = (place: TraceContext): Context =>
-  propagator.extract(ROOT_CONTEXT, place, defaultTextMapGetter);
+const contextOf = (traceContext: TraceContext): Context =>
+  propagator.extract(ROOT_CONTEXT, traceContext, defaultTextMapGetter);
 
 /**
  * Forwards the SDK's warnings and errors, which are export failures. They are rate-limited so that they do not flood
  * the log.
  */
-function tellTrouble(onTrouble: (message: string) => void): void {
+function reportExportErrors(onExportError: (message: string) => void): void {
   let quietUntil = 0;
-  const tell = (message: string): void => {
+  const report = (message: string): void => {
     if (Date.now() < quietUntil) return;
-    quietUntil = Date.now() + TROUBLE_MS;
-    onTrouble(message.slice(0, MAX_TROUBLE_CHARACTERS));
+    quietUntil = Date.now() + ERROR_REPORT_INTERVAL_MS;
+    onExportError(message.slice(0, MAX_ERROR_CHARACTERS));
   };
   const silent = (): void => undefined;
   diag.setLogger(
-    { error: tell, warn: tell, info: silent, debug: silent, verbose: silent },
+    { error: report, warn: report, info: silent, debug: silent, verbose: silent },
     { logLevel: DiagLogLevel.WARN, suppressOverrideMessage: true },
   );
 }

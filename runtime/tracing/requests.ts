@@ -10,7 +10,7 @@ interface TracedRequest {
 /** Sends a request in a child span of the current trace. Outside a trace, it just sends the request. */
 type TraceRequest = <T>(
   request: TracedRequest,
-  send: (headers: Record<string, string>, answered: (status: number) => void) => Promise<T>,
+  send: (headers: Record<string, string>, onStatus: (status: number) => void) => Promise<T>,
 ) => Promise<T>;
 
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443 };

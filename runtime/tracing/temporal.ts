@@ -13,7 +13,7 @@ const ACTIVITY_ID = 'temporalActivityId';
 /**
  * Records a workflow start in the current trace and propagates the trace to the workflow. Does nothing outside a trace.
  */
-export function traceStarts(
+export function traceWorkflowStarts(
   tracing: Tracing,
   headersOf: (context: TraceContext) => Headers,
 ): WorkflowClientInterceptor {
@@ -38,9 +38,9 @@ export function traceStarts(
 }
 
 /** Extracts trace data from an activity's headers, input and result. */
-export interface ActivityWords {
+export interface ActivityTraceExtractors {
   /** Returns the trace context in an activity's headers. */
-  placeOf: (headers: Headers) => TraceContext | undefined;
+  traceContextOf: (headers: Headers) => TraceContext | undefined;
   /** Returns the names of the objects that an activity acts on, based on its input. */
   about: (input: unknown) => Record<string, string>;
   /** Returns the failure reason in an activity's result, or undefined if it did not fail. */
@@ -48,14 +48,17 @@ export interface ActivityWords {
 }
 
 /** Records each activity attempt in its workflow's trace, if the workflow has one. */
-export function traceActivities(tracing: Tracing, words: ActivityWords): ActivityInterceptorsFactory[] {
+export function traceActivities(
+  tracing: Tracing,
+  extractors: ActivityTraceExtractors,
+): ActivityInterceptorsFactory[] {
   if (!tracing.isOn) return [];
-  const { placeOf, about, failureOf } = words;
+  const { traceContextOf, about, failureOf } = extractors;
   return [
     ({ info }) => ({
       inbound: {
         execute(input, next) {
-          const parent = placeOf(input.headers);
+          const parent = traceContextOf(input.headers);
           if (parent === undefined) return next(input);
           const { activityType, activityId, attempt, workflowExecution } = info;
           const attributes = {

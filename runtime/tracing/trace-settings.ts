@@ -42,25 +42,31 @@ export function readTraceSettings(env: Environment): TraceSettings {
   if (endpoint === undefined && exporter === undefined) return { kind: 'off' };
 
   const problems: string[] = [];
-  const refuse = ({ name, value }: { name: string; value: string }, allowed: string): void => {
+  const reject = ({ name, value }: { name: string; value: string }, allowed: string): void => {
     const shown =
       value.length <= MAX_SHOWN_CHARACTERS ? value : `${value.slice(0, MAX_SHOWN_CHARACTERS - 1)}…`;
     problems.push(`${name}=${JSON.stringify(shown)}: expected ${allowed}`);
   };
   if (exporter !== undefined && exporter !== 'otlp')
-    refuse({ name: 'OTEL_TRACES_EXPORTER', value: exporter }, 'otlp or none');
+    reject({ name: 'OTEL_TRACES_EXPORTER', value: exporter }, 'otlp or none');
   if (endpoint !== undefined && !isHttp(endpoint.value))
-    refuse(endpoint, 'a URL that begins with http:// or https://');
-  const said = first('OTEL_EXPORTER_OTLP_TRACES_PROTOCOL', 'OTEL_EXPORTER_OTLP_PROTOCOL');
-  const protocol = said === undefined ? 'http/protobuf' : PROTOCOLS.find((each) => each === said.value);
-  if (said !== undefined && protocol === undefined)
-    refuse(said, `${PROTOCOLS.join(' or ')}; collectors accept both on their OTLP/HTTP port, usually 4318`);
+    reject(endpoint, 'a URL that begins with http:// or https://');
+  const protocolSetting = first('OTEL_EXPORTER_OTLP_TRACES_PROTOCOL', 'OTEL_EXPORTER_OTLP_PROTOCOL');
+  const protocol =
+    protocolSetting === undefined
+      ? 'http/protobuf'
+      : PROTOCOLS.find((each) => each === protocolSetting.value);
+  if (protocolSetting !== undefined && protocol === undefined)
+    reject(
+      protocolSetting,
+      `${PROTOCOLS.join(' or ')}; collectors accept both on their OTLP/HTTP port, usually 4318`,
+    );
   const sampler = first('OTEL_TRACES_SAMPLER');
   if (sampler !== undefined && !SAMPLERS.includes(sampler.value))
-    refuse(sampler, `one of ${SAMPLERS.join(', ')}`);
+    reject(sampler, `one of ${SAMPLERS.join(', ')}`);
   const ratio = first('OTEL_TRACES_SAMPLER_ARG');
-  if (ratio !== undefined && sampler?.value.endsWith('traceidratio') === true && !isShare(ratio.value))
-    refuse(ratio, 'a number from 0 to 1');
+  if (ratio !== undefined && sampler?.value.endsWith('traceidratio') === true && !isRatio(ratio.value))
+    reject(ratio, 'a number from 0 to 1');
   return problems.length > 0 || protocol === undefined
     ? { kind: 'invalid', problems }
     : { kind: 'on', protocol };
@@ -69,4 +75,4 @@ export function readTraceSettings(env: Environment): TraceSettings {
 const isHttp = (text: string): boolean =>
   URL.canParse(text) && ['http:', 'https:'].includes(new URL(text).protocol);
 
-const isShare = (text: string): boolean => Number(text) >= 0 && Number(text) <= 1;
+const isRatio = (text: string): boolean => Number(text) >= 0 && Number(text) <= 1;

@@ -46,7 +46,7 @@ export interface OpenSpan {
 }
 
 /** A span that has already ended. */
-export interface WholeSpan {
+export interface CompletedSpan {
   name: string;
   kind: SpanKind;
   attributes: SpanAttributes;
@@ -68,7 +68,7 @@ export interface Tracing {
   /** Runs `work` in a span, which is marked as failed if `work` throws. */
   inSpan<T>(options: SpanOptions, work: (span: OpenSpan) => Promise<T>): Promise<T>;
   /** Records a span that has already ended. */
-  record(span: WholeSpan): void;
+  record(span: CompletedSpan): void;
   /** Flushes the remaining spans, waiting at most five seconds. */
   close(): Promise<void>;
 }

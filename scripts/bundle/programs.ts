@@ -6,11 +6,16 @@ import { readFileSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { rolldown, type OutputChunk, type Plugin } from 'rolldown';
-import { type InstalledPackage, packageOf, packageOfFile, requireDependencies } from '../layout/packages.js';
+import {
+  type InstalledPackage,
+  packageNameOf,
+  packageOfFile,
+  requireDependencies,
+} from '../layout/packages.js';
 import { temporalWorkerPaths, UNUSED_WORKER_MODULES, WORKFLOW_THREAD_ENTRY } from './temporal-worker.js';
 
 /** The compiled entry module of each component, by its file name in `dist/programs/`. */
-export const PROGRAMS = {
+export const PROGRAM_ENTRIES = {
   'crd-bridge': 'crd-bridge/main.js',
   worker: 'worker/main.js',
   'workflow-thread': WORKFLOW_THREAD_ENTRY,
@@ -29,7 +34,7 @@ export const PROGRAMS = {
 } as const;
 
 /** The package's exports by the name of their file in `dist/lib/`, and the compiled module of each. */
-export const LIBRARIES = {
+export const LIBRARY_ENTRIES = {
   operator: 'components/task-flow/kit/index.js',
   client: 'client/api/index.js',
 } as const;
@@ -89,8 +94,8 @@ export const PROGRAM_PACKAGES = join('programs', 'packages.json');
  */
 export async function bundlePrograms(dist: string): Promise<{ name: string; bytes: number }[]> {
   const targets = [
-    ...Object.entries(PROGRAMS).map(([name, entry]) => ({ name, entry, folder: 'programs' as const })),
-    ...Object.entries(LIBRARIES).map(([name, entry]) => ({ name, entry, folder: 'lib' as const })),
+    ...Object.entries(PROGRAM_ENTRIES).map(([name, entry]) => ({ name, entry, folder: 'programs' as const })),
+    ...Object.entries(LIBRARY_ENTRIES).map(([name, entry]) => ({ name, entry, folder: 'lib' as const })),
   ];
   for (const folder of ['programs', 'lib']) await rm(join(dist, folder), { recursive: true, force: true });
   const bundles = await Promise.all(targets.map((target) => bundleOne(dist, target)));
@@ -106,9 +111,9 @@ async function bundleOne(
   const outside = new Set<string>();
   const external = (id: string, importer = ''): boolean => {
     // A library's schemas must be those of the zod whose types its users see.
-    const stays = (EXTERNAL.test(id) && !ENVCONFIG.test(importer)) || (folder === 'lib' && id === 'zod');
-    if (stays) outside.add(packageOf(id));
-    return stays;
+    const isExternal = (EXTERNAL.test(id) && !ENVCONFIG.test(importer)) || (folder === 'lib' && id === 'zod');
+    if (isExternal) outside.add(packageNameOf(id));
+    return isExternal;
   };
   const bundle = await rolldown({
     input: { [name]: join(dist, entry) },
@@ -117,7 +122,7 @@ async function bundleOne(
     resolve: {
       alias: {
         ...Object.fromEntries(
-          Object.entries(LIBRARIES).map(([id, file]) => [`drover/${id}`, join(dist, file)]),
+          Object.entries(LIBRARY_ENTRIES).map(([id, file]) => [`drover/${id}`, join(dist, file)]),
         ),
         // The Kafka client's WebAssembly, inlined instead of read by path.
         '@platformatic/wasm-utils$': '@platformatic/wasm-utils/bundled',

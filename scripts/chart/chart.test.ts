@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { BRIDGE } from '../../crd-bridge/config.js';
 import { versions } from '../../local/versions.js';
-import { advertised, variablesOf } from '../../runtime/options/option.js';
+import { listDocumentedOptions, environmentVariablesFor } from '../../runtime/options/option.js';
 import type { OptionTable } from '../../runtime/options/option.js';
 import { WORKER } from '../../worker/config.js';
 
@@ -29,41 +29,43 @@ const resolved = (node: Schema): Schema =>
   node.$ref === undefined ? node : (schema.definitions[node.$ref.replace('#/definitions/', '')] ?? {});
 const at = (...path: string[]): Schema =>
   path.reduce<Schema>((node, name) => resolved(resolved(node).properties?.[name] ?? {}), schema);
-const settingsOf = (program: string): Record<string, Schema> => at(program, 'settings').properties ?? {};
+const settingsOf = (component: string): Record<string, Schema> => at(component, 'settings').properties ?? {};
 
 /** Options that are set by other chart values or do not apply in a pod. */
-const ELSEWHERE =
+const EXCLUDED_OPTIONS =
   /^(kubeconfig|namespace|health-|metrics-|profile-|log-level|encryption-keys|seal-ring|accept-unsealed-until|webhook-|codec-|egress-(allow|deny|never)$|temporal-ui|shutdown-grace-seconds|site$|deployment-name)/;
-const programs: Record<string, OptionTable> = { bridge: BRIDGE.options, worker: WORKER.options };
-const optionsOf = (program: string): [string, OptionTable[string]][] =>
-  advertised(programs[program] ?? {}).filter(([name]) => !ELSEWHERE.test(name));
+const components: Record<string, OptionTable> = { bridge: BRIDGE.options, worker: WORKER.options };
+const optionsOf = (component: string): [string, OptionTable[string]][] =>
+  listDocumentedOptions(components[component] ?? {}).filter(([name]) => !EXCLUDED_OPTIONS.test(name));
 
 /** Values that may be absent: they have alternatives, are optional, or (`dev`) are missing in values reused from chart 0.1. */
 const REPLACEABLE = /^(maxUnavailable|requests|limits|dev)$/;
 
-describe.each(Object.keys(programs))('settings of the %s', (program) => {
+describe.each(Object.keys(components))('settings of the %s', (component) => {
   it('match its options, except those that other values set', () => {
-    const names = optionsOf(program).map(([name]) => name);
+    const names = optionsOf(component).map(([name]) => name);
     expect(names.length).toBeGreaterThan(5);
-    expect(Object.keys(settingsOf(program)).sort()).toEqual(names.sort());
+    expect(Object.keys(settingsOf(component)).sort()).toEqual(names.sort());
   });
 
   it('are passed as environment variables with matching names', () => {
-    for (const [name, option] of optionsOf(program))
-      expect(variablesOf(name, option)).toContain(`DROVER_${name.toUpperCase().replaceAll('-', '_')}`);
+    for (const [name, option] of optionsOf(component))
+      expect(environmentVariablesFor(name, option)).toContain(
+        `DROVER_${name.toUpperCase().replaceAll('-', '_')}`,
+      );
   });
 
   it('accept the same enums, booleans and number ranges as its options', () => {
-    for (const [name, option] of optionsOf(program)) {
-      const { type, enum: words, minimum = 0, maximum } = resolved(settingsOf(program)[name] ?? {});
-      const takes = (value: unknown): boolean => 'value' in option.read(String(value));
+    for (const [name, option] of optionsOf(component)) {
+      const { type, enum: choices, minimum = 0, maximum } = resolved(settingsOf(component)[name] ?? {});
+      const accepts = (value: unknown): boolean => 'value' in option.read(String(value));
       const { placeholder } = option.type;
       if (placeholder === 'number') {
         expect(type, name).toBe('integer');
-        expect([minimum, maximum ?? 1_000_000].map(takes), name).toEqual([true, true]);
-        expect([minimum - 1, (maximum ?? Infinity) + 1].map(takes), name).toEqual([false, false]);
+        expect([minimum, maximum ?? 1_000_000].map(accepts), name).toEqual([true, true]);
+        expect([minimum - 1, (maximum ?? Infinity) + 1].map(accepts), name).toEqual([false, false]);
       } else if (option.type.isSwitch === true) expect(type, name).toBe('boolean');
-      else if (placeholder.includes('|')) expect(words, name).toEqual(placeholder.split('|'));
+      else if (placeholder.includes('|')) expect(choices, name).toEqual(placeholder.split('|'));
       else expect(type, name).toBe('string');
     }
   });
@@ -74,9 +76,9 @@ describe.each(Object.keys(programs))('settings of the %s', (program) => {
         read('deploy/chart/templates/_forms.tpl'),
       ) ?? [];
     const forms = parse(list) as Record<string, string>;
-    for (const [name, option] of optionsOf(program))
+    for (const [name, option] of optionsOf(component))
       expect(forms[name] === 'duration', name).toBe(option.type.placeholder === 'duration');
-    const known = Object.keys(programs)
+    const known = Object.keys(components)
       .flatMap(optionsOf)
       .map(([name]) => name);
     for (const name of Object.keys(forms)) expect(known).toContain(name);
@@ -86,7 +88,7 @@ describe.each(Object.keys(programs))('settings of the %s', (program) => {
 describe('values', () => {
   it('are all described in the schema, which allows no others', () => {
     const problems: string[] = [];
-    const look = (node: Schema, path: string): void => {
+    const visit = (node: Schema, path: string): void => {
       const { type, properties, items, additionalProperties } = resolved(node);
       const isMap = properties === undefined;
       if (type === 'object' && !isMap && additionalProperties !== false) problems.push(`${path} is open`);
@@ -94,11 +96,11 @@ describe('values', () => {
         const isSetting = path.endsWith('.settings');
         if (!isSetting && (child.description ?? resolved(child).description) === undefined)
           problems.push(`${path}.${name} is not explained`);
-        look(child, `${path}.${name}`);
+        visit(child, `${path}.${name}`);
       }
-      if (items?.properties !== undefined && items.description !== undefined) look(items, `${path}[]`);
+      if (items?.properties !== undefined && items.description !== undefined) visit(items, `${path}[]`);
     };
-    look(schema, '');
+    visit(schema, '');
     expect(problems).toEqual([]);
 
     const given = Object.keys(parse(read('deploy/chart/values.yaml')) as object);
@@ -110,27 +112,27 @@ describe('values', () => {
       string,
       { resources: object }
     >;
-    for (const program of ['bridge', 'worker']) {
-      const deployment = parseAllDocuments(read(`deploy/programs/${program}.yaml`), { merge: true })
+    for (const component of ['bridge', 'worker']) {
+      const deployment = parseAllDocuments(read(`deploy/programs/${component}.yaml`), { merge: true })
         .map((document) => document.toJS() as { kind: string; spec: Deployment })
         .find(({ kind }) => kind === 'Deployment');
       const [container] = deployment?.spec.template.spec.containers ?? [];
-      expect(values[program]?.resources).toEqual(container?.resources);
+      expect(values[component]?.resources).toEqual(container?.resources);
     }
   });
 
   it('that have a default are required, because the templates rely on them', () => {
     const values = parse(read('deploy/chart/values.yaml'), { merge: true }) as Record<string, unknown>;
     const missing: string[] = [];
-    const look = (node: Schema, value: unknown, path: string): void => {
+    const visit = (node: Schema, value: unknown, path: string): void => {
       const { properties, required = [] } = resolved(node);
       if (properties === undefined || typeof value !== 'object' || value === null) return;
       for (const [name, child] of Object.entries(value)) {
         if (!required.includes(name) && !REPLACEABLE.test(name)) missing.push(`${path}.${name}`);
-        look(properties[name] ?? {}, child, `${path}.${name}`);
+        visit(properties[name] ?? {}, child, `${path}.${name}`);
       }
     };
-    look(schema, values, '');
+    visit(schema, values, '');
     expect(missing).toEqual([]);
   });
 

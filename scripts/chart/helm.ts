@@ -4,9 +4,9 @@ import { findPrograms } from '../../local/binaries.js';
 import type { Progress } from '../../local/progress.js';
 
 /** The timeout for `openHelm`. If Helm cannot be downloaded, the first call builds it. */
-export const MAX_OPEN_MS = 30 * 60_000;
+export const HELM_INSTALL_TIMEOUT_MS = 30 * 60_000;
 
-export interface Ended {
+export interface HelmResult {
   code: number;
   stdout: string;
   stderr: string;
@@ -17,7 +17,7 @@ export interface Helm {
   /** The directory of the binary. */
   folder: string;
   /** Runs a command and returns its result, whatever the exit code. */
-  run(args: readonly string[], options?: { cwd?: string }): Promise<Ended>;
+  run(args: readonly string[], options?: { cwd?: string }): Promise<HelmResult>;
   /**
    * Runs a command and returns its stdout.
    *

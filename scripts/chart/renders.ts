@@ -25,13 +25,13 @@ metadata:
 `;
 
 /** Renders the chart with additional Helm arguments. */
-export const rendered = (helm: Helm, ...more: string[]): Promise<string> =>
-  helm.output(['template', 'drover', CHART, '--namespace', NAMESPACE, ...more]);
+export const renderChart = (helm: Helm, ...extraArgs: string[]): Promise<string> =>
+  helm.output(['template', 'drover', CHART, '--namespace', NAMESPACE, ...extraArgs]);
 
 /** Returns all committed renders by path. They omit the CRDs, which are in `deploy/crds`. */
-export async function keptRenders(helm: Helm): Promise<Map<string, string>> {
-  const template = (...more: string[]): Promise<string> =>
-    rendered(helm, '--set', 'crds.install=false', ...more);
+export async function renderCommittedFiles(helm: Helm): Promise<Map<string, string>> {
+  const template = (...extraArgs: string[]): Promise<string> =>
+    renderChart(helm, '--set', 'crds.install=false', ...extraArgs);
   const [base, withServer, everything, otherwise] = await Promise.all([
     template(),
     template('--set', 'server.enabled=true,server.store.databaseSecret=drover-server-store'),

@@ -19,7 +19,7 @@ const COPIED: Readonly<Record<string, string>> = {
 };
 
 /** RBAC files and the Helm condition that enables each. */
-const RIGHTS: Readonly<Record<string, string>> = {
+const RBAC_CONDITIONS: Readonly<Record<string, string>> = {
   'deploy/rbac/bridge.yaml': '.Values.rbac.create',
   'deploy/rbac/worker.yaml': '.Values.rbac.create',
   'deploy/rbac/users.yaml': '.Values.rbac.userRoles',
@@ -31,7 +31,7 @@ const RIGHTS: Readonly<Record<string, string>> = {
  * Documents that are omitted from the chart. Helm creates the namespace, each component's template creates its
  * ServiceAccount, and the chart manages the webhook configurations, so the bridge needs no permission to create them.
  */
-const LEFT_OUT = /^kind: (Namespace|ServiceAccount)$|^ {2}name: drover-webhook-registration$/m;
+const OMITTED = /^kind: (Namespace|ServiceAccount)$|^ {2}name: drover-webhook-registration$/m;
 
 /**
  * Generates chart files from the plain manifests, so that Helm and manual installations get the same CRDs, RBAC,
@@ -40,7 +40,7 @@ const LEFT_OUT = /^kind: (Namespace|ServiceAccount)$|^ {2}name: drover-webhook-r
  * @param sources - the plain CRDs, RBAC, alerts and dashboards, keyed by path
  * @param webhooks - the webhook configurations for namespace `drover-system`
  */
-export function chartFiles(
+export function generateChartFiles(
   sources: ReadonlyMap<string, string>,
   webhooks: readonly object[],
 ): Map<string, string> {
@@ -49,42 +49,45 @@ export function chartFiles(
     const folder = Object.keys(COPIED).find((prefix) => path.startsWith(prefix));
     if (folder !== undefined) files.set(`${CHART}/files/${COPIED[folder] ?? ''}${basename(path)}`, text);
   }
-  for (const [path, condition] of Object.entries(RIGHTS)) {
+  for (const [path, condition] of Object.entries(RBAC_CONDITIONS)) {
     const text = sources.get(path);
     if (text === undefined) throw new Error(`cannot generate the chart's RBAC: ${path} is missing`);
     const name = path.replace('deploy/', '').replaceAll('/', '-');
     files.set(
       `${CHART}/templates/generated/${name}`,
-      template(
+      renderTemplate(
         path,
         condition,
-        text.split(/^---\n/m).filter((document) => !LEFT_OUT.test(document)),
+        text.split(/^---\n/m).filter((document) => !OMITTED.test(document)),
       ),
     );
   }
   const documents = webhooks.map((object) =>
-    stringify(object, { lineWidth: 0, aliasDuplicateObjects: false }).replaceAll(WEBHOOK, whereServed),
+    stringify(object, { lineWidth: 0, aliasDuplicateObjects: false }).replaceAll(
+      WEBHOOK,
+      wrapInSystemCondition,
+    ),
   );
   files.set(
     `${CHART}/templates/generated/webhook-configurations.yaml`,
-    template("the bridge's webhook definitions", '.Values.webhook.enabled', documents),
+    renderTemplate("the bridge's webhook definitions", '.Values.webhook.enabled', documents),
   );
   return files;
 }
 
-const isServed = (system: string): string =>
+const systemCondition = (system: string): string =>
   `(contains "${system}" ($.Values.bridge.settings.systems | default ""))`;
 const WEBHOOK = /^ {2}- (?:.*\n {4})*?name: (.+)\n(?: {4}.*\n)+/gm;
 
 /** Installs the webhook for another project's kind only if its system is enabled. */
-function whereServed(webhook: string, name: string): string {
+function wrapInSystemCondition(webhook: string, name: string): string {
   const system = ALL_KINDS.find(({ group }) => name.endsWith(`.${group}`))?.foreign?.system;
-  return system === undefined ? webhook : `{{- if ${isServed(system)} }}\n${webhook}{{- end }}\n`;
+  return system === undefined ? webhook : `{{- if ${systemCondition(system)} }}\n${webhook}{{- end }}\n`;
 }
 
 /** Returns the path and text of the template with the ServiceAccounts and RBAC of an optional system. */
-export function systemRights(system: string, rights: string): [string, string] {
-  const documents = rights
+export function generateSystemRbacTemplate(system: string, rbac: string): [string, string] {
+  const documents = rbac
     .replaceAll(
       'ramen-system',
       '{{ index $.Values.bridge.settings "ramen-namespace" | default "ramen-system" }}',
@@ -93,12 +96,16 @@ export function systemRights(system: string, rights: string): [string, string] {
     .filter((document) => !/^kind: Namespace$/m.test(document));
   return [
     `${CHART}/templates/generated/${system}-rbac.yaml`,
-    template(`deploy/${system}/rbac.yaml`, `and .Values.rbac.create ${isServed(system)}`, documents),
+    renderTemplate(
+      `deploy/${system}/rbac.yaml`,
+      `and .Values.rbac.create ${systemCondition(system)}`,
+      documents,
+    ),
   ];
 }
 
 /** Turns YAML documents into a Helm template that uses the release's namespace and the chart's labels. */
-function template(source: string, condition: string, documents: readonly string[]): string {
+function renderTemplate(source: string, condition: string, documents: readonly string[]): string {
   const body = documents.map((document) => {
     const text = withLabels(document).replaceAll(NAMESPACE, '{{ .Release.Namespace }}');
     const own = CONDITIONS[nameOf(document)];
@@ -119,8 +126,8 @@ function nameOf(document: string): string {
 function withLabels(document: string): string {
   const all = '    {{- include "drover.labels" $ | nindent 4 }}\n';
   const own = document.replace(/^ {4}app\.kubernetes\.io\/name: drover\n/m, '');
-  const isLabelled = /^ {2}labels:\n/m.test(own);
-  return isLabelled
+  const hasLabels = /^ {2}labels:\n/m.test(own);
+  return hasLabels
     ? own.replace(/^ {2}labels:\n/m, (line) => line + all)
     : own.replace(NAME, (found) => `${found}  labels:\n${all}`);
 }

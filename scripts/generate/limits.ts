@@ -1,7 +1,7 @@
 /** Generates `docs/reference/limits.md`. The figures are imported from the code that enforces them. */
 import { STOP_WAIT_MS } from '../../activities/plan/actions/job/job-pods.js';
 import { MAX_BODY_BYTES } from '../../activities/core/http-body.js';
-import { KEPT_CHARACTERS, MAX_REDIRECTS } from '../../activities/plan/actions/http/http.js';
+import { MAX_KEPT_BODY_CHARACTERS, MAX_REDIRECTS } from '../../activities/plan/actions/http/http.js';
 import { MAX_CLUSTERS } from '../../activities/plan/actions/clusternet/subscription-clusters.js';
 import { TEXT_CHARACTERS } from '../../activities/plan/actions/notify/notify-message.js';
 import { MAX_OBJECTS } from '../../activities/plan/actions/objects/documents.js';
@@ -19,7 +19,10 @@ import { MAX_VALUE_CHARACTERS } from '../../crd-bridge/plan/start/look-up-value.
 import { START_DEADLINE_SECONDS } from '../../crd-bridge/plan/start/checks.js';
 import { MAX_INPUT_BYTES } from '../../crd-bridge/plan/start/work.js';
 import { MAX_STATUS_BYTES, MAX_STATUS_BYTES_WITH_OUTPUTS } from '../../crd-bridge/plan/status/size-guard.js';
-import { ANSWER_MS, MAX_BODY_BYTES as MAX_REVIEW_BYTES } from '../../crd-bridge/webhook/review-handler.js';
+import {
+  REVIEW_TIMEOUT_MS,
+  MAX_BODY_BYTES as MAX_REVIEW_BYTES,
+} from '../../crd-bridge/webhook/review-handler.js';
 import { MAX_CLUSTERS_AT_ONCE } from '../../workflows/plan/cluster-part.js';
 import { HEARTBEAT_TIMEOUT_MS } from '../../workflows/plan/options.js';
 import { WORKER } from '../../worker/config.js';
@@ -28,22 +31,22 @@ export const LIMITS_PAGE = 'docs/reference/limits.md';
 
 type Row = readonly [subject: string, limit: string, whenExceeded: string];
 
-export const limitsPage = (): string =>
+export const renderLimitsPage = (): string =>
   [
     HEAD,
     '## Sizes and counts\n',
     table(['Plans and runs', 'Limit', 'When exceeded'], RUN),
     table(['Actions', 'Limit', 'When exceeded'], ACTION),
-    table(['Components', 'Limit', 'When exceeded'], PROGRAMS),
+    table(['Components', 'Limit', 'When exceeded'], COMPONENTS),
     TEXT,
   ].join('\n');
 
 const number = (value: number): string => value.toLocaleString('en');
-const bytes = (value: number): string =>
+const formatBytes = (value: number): string =>
   value >= 1024 ** 2 ? `${(value / 1024 ** 2).toFixed(2).replace(/\.?0+$/, '')} MiB` : `${value / 1024} KiB`;
 
 /** Uses the largest unit that gives a whole number, or else seconds. */
-function time(ms: number): string {
+function formatDuration(ms: number): string {
   const units = [
     ['days', 86_400_000],
     ['hours', 3_600_000],
@@ -67,24 +70,24 @@ const RUN: readonly Row[] = [
   ],
   [
     'workflow input sent to Temporal to start a run',
-    bytes(MAX_INPUT_BYTES),
+    formatBytes(MAX_INPUT_BYTES),
     'rejected at admission with `PlanTooLarge` and the actual size',
   ],
   [
     'snapshot of the plan, its workflows and its parameters',
-    bytes(MAX_SNAPSHOT_BYTES),
+    formatBytes(MAX_SNAPSHOT_BYTES),
     'the execution fails to start with `SnapshotTooLarge`',
   ],
   [
     'status of an execution',
-    `${bytes(MAX_STATUS_BYTES)}; ${bytes(MAX_STATUS_BYTES_WITH_OUTPUTS)} including the outputs that a revert needs`,
+    `${formatBytes(MAX_STATUS_BYTES)}; ${formatBytes(MAX_STATUS_BYTES_WITH_OUTPUTS)} including the outputs that a revert needs`,
     'responses are dropped first, then messages are truncated, then dropped; phases and effects are always kept',
   ],
   ['nesting depth of plans', number(MAX_NESTING), 'the plan is Invalid with `NestingTooDeep`'],
   ["entries in a plan's `executionHistory`", number(MAX_HISTORY), 'the oldest entry is removed'],
   [
     'start deadline',
-    `${time(MAX_START_DEADLINE_SECONDS * 1000)}; ${time(START_DEADLINE_SECONDS * 1000)} by default`,
+    `${formatDuration(MAX_START_DEADLINE_SECONDS * 1000)}; ${formatDuration(START_DEADLINE_SECONDS * 1000)} by default`,
     'rejected',
   ],
   ['concurrent runs of one plan', '1', 'the new execution fails with `PlanBusy`; it is not queued'],
@@ -93,19 +96,19 @@ const RUN: readonly Row[] = [
 const ACTION: readonly Row[] = [
   [
     'timeout of an attempt, or duration of a `Wait`',
-    `${time(MAX_TIMEOUT_MS)}; ${time(DEFAULT_TIMEOUT_MS)} by default`,
+    `${formatDuration(MAX_TIMEOUT_MS)}; ${formatDuration(DEFAULT_TIMEOUT_MS)} by default`,
     'rejected',
   ],
   ['length of a condition', `${number(MAX_CONDITION_LENGTH)} characters`, 'rejected'],
   ['objects in one manifest', number(MAX_OBJECTS), 'the action fails before the first write'],
   [
     'prior state saved for reverting an action',
-    bytes(MAX_PRIOR_BYTES),
+    formatBytes(MAX_PRIOR_BYTES),
     'the action fails with `PriorStateTooLarge` before it changes anything',
   ],
   [
     'HTTP response body: read; stored',
-    `${bytes(MAX_BODY_BYTES)}; ${number(KEPT_CHARACTERS)} characters`,
+    `${formatBytes(MAX_BODY_BYTES)}; ${number(MAX_KEPT_BODY_CHARACTERS)} characters`,
     'the rest is not read; the rest is not stored',
   ],
   ['redirects', number(MAX_REDIRECTS), 'the action fails with `TooManyRedirects`'],
@@ -118,12 +121,12 @@ const ACTION: readonly Row[] = [
   ['approval comment', `${number(MAX_COMMENT)} characters`, 'truncated'],
   [
     'wait for the pods of a stopped Job, after their grace period',
-    `${time(STOP_WAIT_MS)}, \`--stop-wait\``,
+    `${formatDuration(STOP_WAIT_MS)}, \`--stop-wait\``,
     'the run continues with `StopUnconfirmed`',
   ],
 ];
 
-const PROGRAMS: readonly Row[] = [
+const COMPONENTS: readonly Row[] = [
   [
     'concurrent actions per worker',
     `${WORKER.options['max-activities'].absentText}, \`--max-activities\``,
@@ -134,10 +137,14 @@ const PROGRAMS: readonly Row[] = [
     `${number(Number(WORKER.options['max-waits'].absentText))}, \`--max-waits\``,
     'further waits are queued with `WorkersBusy`',
   ],
-  ['time to detect a crashed worker', time(HEARTBEAT_TIMEOUT_MS), 'another worker retries the attempt'],
+  [
+    'time to detect a crashed worker',
+    formatDuration(HEARTBEAT_TIMEOUT_MS),
+    'another worker retries the attempt',
+  ],
   [
     'admission request: size, duration',
-    `${bytes(MAX_REVIEW_BYTES)}, ${time(ANSWER_MS)}`,
+    `${formatBytes(MAX_REVIEW_BYTES)}, ${formatDuration(REVIEW_TIMEOUT_MS)}`,
     'the webhook does not respond, and the API server rejects the object',
   ],
 ];

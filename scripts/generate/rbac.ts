@@ -14,12 +14,12 @@ const WIDTH = 118;
  */
 export function withKindRules(text: string, kinds: readonly KindDescriptor[]): string {
   return text.replaceAll(BLOCK, (_, indent: string, role: string) => {
-    const rules = rulesOf(role as AccessRole, kinds);
+    const rules = collectRules(role as AccessRole, kinds);
     if (rules.length === 0) throw new Error(`no kind defines permissions for role "${role}"`);
     const lines = rules.flatMap(({ why, group, resources, verbs }) => [
-      ...(why === undefined ? [] : comment(why, WIDTH - indent.length)),
+      ...(why === undefined ? [] : wrapComment(why, WIDTH - indent.length)),
       `- apiGroups: [${group}]`,
-      ...list('resources', resources, WIDTH - indent.length),
+      ...formatList('resources', resources, WIDTH - indent.length),
       `  verbs: [${verbs.join(', ')}]`,
     ]);
     const block = [`# kinds of ${role}, by \`npm run generate\``, ...lines, '# end of kinds'];
@@ -28,7 +28,7 @@ export function withKindRules(text: string, kinds: readonly KindDescriptor[]): s
 }
 
 /** Formats a YAML list on one line, or with one entry per line if it is too long. */
-function list(name: string, entries: readonly string[], width: number): string[] {
+function formatList(name: string, entries: readonly string[], width: number): string[] {
   const line = `  ${name}: [${entries.join(', ')}]`;
   return line.length <= width ? [line] : [`  ${name}:`, ...entries.map((entry) => `    - ${entry}`)];
 }
@@ -41,11 +41,11 @@ interface Rule {
 }
 
 /** Lists a role's rules, merging those that differ only in the resource. */
-function rulesOf(role: AccessRole, kinds: readonly KindDescriptor[]): Rule[] {
+function collectRules(role: AccessRole, kinds: readonly KindDescriptor[]): Rule[] {
   const rules = new Map<string, Rule>();
   for (const { group, plural, access } of kinds) {
-    for (const { role: whose, verbs, part, why } of access) {
-      if (whose !== role) continue;
+    for (const { role: grantee, verbs, part, why } of access) {
+      if (grantee !== role) continue;
       const resource = part === undefined ? plural : `${plural}/${part}`;
       const key = [group, part, why, ...verbs].join(' ');
       const known = rules.get(key);
@@ -57,7 +57,7 @@ function rulesOf(role: AccessRole, kinds: readonly KindDescriptor[]): Rule[] {
   return [...rules.values()];
 }
 
-function comment(text: string, width: number): string[] {
+function wrapComment(text: string, width: number): string[] {
   const lines: string[] = [];
   let line = '#';
   for (const word of text.split(' ')) {

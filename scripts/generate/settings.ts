@@ -1,6 +1,6 @@
 import type { Command, Option as Flag } from 'commander';
 import { BRIDGE } from '../../crd-bridge/config.js';
-import { advertised, variablesOf } from '../../runtime/options/option.js';
+import { listDocumentedOptions, environmentVariablesFor } from '../../runtime/options/option.js';
 import type { Option, OptionTable } from '../../runtime/options/option.js';
 import { GATEWAY } from '../../components/migration/gateway/config.js';
 import { HUB_AGENT } from '../../components/migration/hub-agent/config.js';
@@ -10,16 +10,21 @@ import { buildCliDefinition } from './commands.js';
 import { formatHelpText, inlineCode, renderTable, type TableRow } from './markdown.js';
 
 /** Renders the settings of all components and the options of the CLI as Markdown. */
-export function settings(): string {
-  const bridge = new Map(advertised(BRIDGE.options));
-  const worker = new Map(advertised(WORKER.options));
+export function renderSettingsPage(): string {
+  const bridge = new Map(listDocumentedOptions(BRIDGE.options));
+  const worker = new Map(listDocumentedOptions(WORKER.options));
   const both = [...bridge.keys()].filter((name) => worker.has(name));
   const only = (table: ReadonlyMap<string, Option<unknown>>): [string, Option<unknown>][] =>
     [...table].filter(([name]) => !both.includes(name));
   const shared = both.map((name): [string, Option<unknown>] => {
-    const [ours, theirs] = [bridge.get(name)!, worker.get(name)!];
-    const [here, there] = [ours.absentText, theirs.absentText];
-    return [name, here === there ? ours : { ...ours, absentText: `bridge: ${here}; worker: ${there}` }];
+    const [bridgeOption, workerOption] = [bridge.get(name)!, worker.get(name)!];
+    const [bridgeDefault, workerDefault] = [bridgeOption.absentText, workerOption.absentText];
+    return [
+      name,
+      bridgeDefault === workerDefault
+        ? bridgeOption
+        : { ...bridgeOption, absentText: `bridge: ${bridgeDefault}; worker: ${workerDefault}` },
+    ];
   });
   return [
     '# Settings',
@@ -41,85 +46,87 @@ export function settings(): string {
     '',
     '## Bridge and worker',
     '',
-    ...tables(shared),
+    ...renderOptionGroups(shared),
     '## Bridge',
     '',
-    ...tables(only(bridge)),
+    ...renderOptionGroups(only(bridge)),
     '## Worker',
     '',
-    ...tables(only(worker)),
+    ...renderOptionGroups(only(worker)),
     '## Server',
     '',
     '`drover-server` stores Terraform state. See [Operate drover-server](../terraform/server.md).',
     '',
-    ...tables(advertised(SERVER.options)),
+    ...renderOptionGroups(listDocumentedOptions(SERVER.options)),
     ...[HUB_AGENT, GATEWAY].flatMap(({ name, summary, options }) => [
       `## ${name}`,
       '',
       formatHelpText(summary),
       '',
-      ...tables(advertised(options)),
+      ...renderOptionGroups(listDocumentedOptions(options)),
     ]),
     '## Deprecated settings',
     '',
-    'These settings are still accepted, with a warning in the log. They will be removed in the next release.',
+    'These settings are still accepted, with a warning in the log.',
     '',
     ...renderTable(
       ['Flag', 'Variable', 'Default', 'Description', 'Replacement'],
       [BRIDGE.options, WORKER.options].flatMap((options: OptionTable) =>
         Object.entries(options).flatMap(([name, option]) =>
-          option.leaving === undefined ? [] : [[...row(name, option), formatHelpText(option.leaving)]],
+          option.deprecated === undefined
+            ? []
+            : [[...optionRow(name, option), formatHelpText(option.deprecated)]],
         ),
       ),
     ),
     '## drover',
     '',
-    ...commandLine(),
+    ...renderCliOptions(),
   ].join('\n');
 }
 
 /** Renders one table per option group. */
-function tables(options: readonly [string, Option<unknown>][]): string[] {
+function renderOptionGroups(options: readonly [string, Option<unknown>][]): string[] {
   const groups = [...new Set(options.map(([, { group }]) => group))];
   return groups.flatMap((group) => [
     `### ${group}`,
     '',
     ...renderTable(
       ['Flag', 'Variable', 'Default', 'Description'],
-      options.filter(([, option]) => option.group === group).map(([name, option]) => row(name, option)),
+      options.filter(([, option]) => option.group === group).map(([name, option]) => optionRow(name, option)),
     ),
   ]);
 }
 
-function row(name: string, option: Option<unknown>): TableRow {
-  const { type, absentText = '', means, see } = option;
+function optionRow(name: string, option: Option<unknown>): TableRow {
+  const { type, absentText = '', description, see } = option;
   const value = type.isSwitch === true ? '' : ` ${type.placeholder}`;
   return [
     inlineCode(`--${name}${value}`),
-    variablesOf(name, option).map(inlineCode).join(', '),
+    environmentVariablesFor(name, option).map(inlineCode).join(', '),
     formatHelpText(absentText),
-    formatHelpText(means) + (see === undefined ? '' : `; see [${see.replace(/#.*/, '')}](../${see})`),
+    formatHelpText(description) + (see === undefined ? '' : `; see [${see.replace(/#.*/, '')}](../${see})`),
   ];
 }
 
 /** Renders the CLI's options from its commander definition. */
-function commandLine(): string[] {
+function renderCliOptions(): string[] {
   const program = buildCliDefinition();
   return [
     'These options apply to every command. `drover COMMAND --help` also prints examples. The CLI reads `NO_COLOR`, `FORCE_COLOR`,',
     '`TEMPORAL_ADDRESS` and `TEMPORAL_NAMESPACE`. Set `DROVER_DEBUG=1` to add stack traces to errors.',
     '',
     ...flagTable(program),
-    ...program.commands.flatMap((command) => commandPart(command, 'drover')),
+    ...program.commands.flatMap((command) => renderCommandOptions(command, 'drover')),
   ];
 }
 
-function commandPart(command: Command, parent: string): string[] {
+function renderCommandOptions(command: Command, parent: string): string[] {
   const name = `${parent} ${command.name()}`;
   const own = command.options.some(({ hidden }) => !hidden);
   return [
     ...(own ? [`### ${name}`, '', ...flagTable(command)] : []),
-    ...command.commands.flatMap((inner) => commandPart(inner, name)),
+    ...command.commands.flatMap((inner) => renderCommandOptions(inner, name)),
   ];
 }
 

@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import type { InstalledPackage } from './packages.js';
 import { shippedPackages } from './shipped.js';
 
-interface Bill {
+interface Sbom {
   components: { 'bom-ref': string; name: string; version: string; properties?: { name: string }[] }[];
   dependencies: { ref: string; dependsOn?: string[] }[];
   metadata: { component?: { 'bom-ref': string } };
@@ -16,7 +16,7 @@ interface Bill {
  *
  * @param packages - the shipped packages, or `all` for those of every component and library
  */
-export async function billOfMaterials(
+export async function generateSbom(
   root: string,
   packages: readonly InstalledPackage[] | 'all',
 ): Promise<string> {
@@ -24,11 +24,11 @@ export async function billOfMaterials(
     cwd: root,
     maxBuffer: 64 * 1024 * 1024,
   });
-  const bill = JSON.parse(stdout) as Bill;
+  const sbom = JSON.parse(stdout) as Sbom;
   const shipped = packages === 'all' ? shippedPackages(root).all : packages;
   const kept = new Set(shipped.map(({ name, version }) => `${name}@${version}`));
   // A package that is installed under an npm alias matches by either name.
-  const components = bill.components
+  const components = sbom.components
     .filter(({ 'bom-ref': ref, name, version }) => [ref, `${name}@${version}`].some((id) => kept.has(id)))
     // npm marks the bundled packages as optional and for development, which scanners would skip.
     .map(({ properties, ...component }) => ({
@@ -38,13 +38,13 @@ export async function billOfMaterials(
     }));
   const refs = new Set([
     ...components.map((one) => one['bom-ref']),
-    ...(bill.metadata.component === undefined ? [] : [bill.metadata.component['bom-ref']]),
+    ...(sbom.metadata.component === undefined ? [] : [sbom.metadata.component['bom-ref']]),
   ]);
-  const dependencies = bill.dependencies
+  const dependencies = sbom.dependencies
     .filter(({ ref }) => refs.has(ref))
     .map(({ ref, dependsOn = [] }) => ({ ref, dependsOn: dependsOn.filter((other) => refs.has(other)) }));
   // npm names the root component after its directory.
-  const component = bill.metadata.component && { ...bill.metadata.component, name: 'drover' };
-  const metadata = { ...bill.metadata, ...(component !== undefined && { component }) };
-  return `${JSON.stringify({ ...bill, metadata, components, dependencies }, null, 2)}\n`;
+  const component = sbom.metadata.component && { ...sbom.metadata.component, name: 'drover' };
+  const metadata = { ...sbom.metadata, ...(component !== undefined && { component }) };
+  return `${JSON.stringify({ ...sbom, metadata, components, dependencies }, null, 2)}\n`;
 }

@@ -3,13 +3,13 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { InstalledPackage } from './packages.js';
 
-const LICENCE = /^(licen[cs]e|notice|copying)/i;
+const LICENSE_FILE = /^(licen[cs]e|notice|copying)/i;
 
 /** Returns one text with the license of each package. Packages with identical text share an entry. */
-export function noticesOf(root: string, packages: readonly InstalledPackage[]): string {
+export function renderThirdPartyNotices(root: string, packages: readonly InstalledPackage[]): string {
   const byText = new Map<string, string[]>();
   for (const one of packages) {
-    const text = licenceOf(root, one);
+    const text = readLicense(root, one);
     byText.set(text, [...(byText.get(text) ?? []), `${one.name} ${one.version}`]);
   }
   const parts = [...byText].map(([text, names]) => `${names.sort().join(', ')}\n\n${text}`);
@@ -18,10 +18,10 @@ export function noticesOf(root: string, packages: readonly InstalledPackage[]): 
   );
 }
 
-function licenceOf(root: string, { path }: InstalledPackage): string {
+function readLicense(root: string, { path }: InstalledPackage): string {
   const folder = join(root, path);
   const files = readdirSync(folder, { withFileTypes: true }).filter(
-    (entry) => entry.isFile() && LICENCE.test(entry.name),
+    (entry) => entry.isFile() && LICENSE_FILE.test(entry.name),
   );
   const texts = files.map(({ name }) => readFileSync(join(folder, name), 'utf8').trim());
   if (texts.length > 0) return texts.join('\n\n');

@@ -25,10 +25,10 @@ const NEVER_RUN = [
   /(^|[/\\])@temporalio[/\\][a-z-]+[/\\](src|ts)$/,
   /(^|[/\\])core-bridge[/\\](bridge-macros|scripts|sdk-core|Cargo\.(toml|lock))$/,
 ];
-const LICENCE = /^(licen[cs]e|notice|copying)/i;
+const LICENSE_FILE = /^(licen[cs]e|notice|copying)/i;
 
 /** Returns the package name in an import specifier. */
-export const packageOf = (specifier: string): string =>
+export const packageNameOf = (specifier: string): string =>
   specifier
     .split('/')
     .slice(0, specifier.startsWith('@') ? 2 : 1)
@@ -40,10 +40,10 @@ export const packageOf = (specifier: string): string =>
  *
  * @throws Error if a required package is not installed
  */
-export function withDependencies(root: string, names: readonly string[]): InstalledPackage[] {
+export function resolveWithDependencies(root: string, names: readonly string[]): InstalledPackage[] {
   const found = new Map<string, InstalledPackage>();
   const add = (name: string, from: string, isOptional: boolean): void => {
-    const folder = folderOf(name, from, root);
+    const folder = resolvePackageFolder(name, from, root);
     if (folder === undefined) {
       if (isOptional) return;
       throw new Error(`package ${name}, which ${relative(root, from) || 'a bundle'} needs, is not installed`);
@@ -62,7 +62,7 @@ export function withDependencies(root: string, names: readonly string[]): Instal
 /** @throws Error if shipped code imports a package that package.json does not list in `dependencies` */
 export function requireDependencies(root: string, specifiers: readonly string[], importer: string): void {
   const { dependencies = {} } = readPackage(root);
-  const missing = specifiers.map(packageOf).filter((name) => !(name in dependencies));
+  const missing = specifiers.map(packageNameOf).filter((name) => !(name in dependencies));
   if (missing.length > 0)
     throw new Error(
       `${importer}: imports ${missing.join(', ')}, which package.json does not list in "dependencies"`,
@@ -73,7 +73,7 @@ export function requireDependencies(root: string, specifiers: readonly string[],
 export function packageOfFile(root: string, file: string): InstalledPackage {
   const path = relative(root, file).split(sep);
   const at = path.lastIndexOf('node_modules') + 1;
-  const name = packageOf(path.slice(at).join('/'));
+  const name = packageNameOf(path.slice(at).join('/'));
   const folder = [...path.slice(0, at), ...name.split('/')].join('/');
   return { name, version: readPackage(join(root, folder)).version, path: folder };
 }
@@ -88,7 +88,7 @@ interface Manifest {
 const readPackage = (folder: string): Manifest =>
   JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest;
 
-function folderOf(name: string, from: string, root: string): string | undefined {
+function resolvePackageFolder(name: string, from: string, root: string): string | undefined {
   for (let at = from; ; at = dirname(at)) {
     const folder = join(at, 'node_modules', name);
     if (existsSync(join(folder, 'package.json'))) return folder;
@@ -109,7 +109,7 @@ export async function copyPackages(
       filter: (file) => {
         // Nested packages are copied separately.
         if (file !== from && basename(file) === 'node_modules') return false;
-        if (LICENCE.test(basename(file))) return true;
+        if (LICENSE_FILE.test(basename(file))) return true;
         if (basename(dirname(file)) === 'releases') return basename(file) === native;
         return !NEVER_RUN.some((pattern) => pattern.test(file));
       },

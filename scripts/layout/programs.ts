@@ -2,18 +2,22 @@
 import { readFileSync } from 'node:fs';
 import { cp, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { PROGRAMS } from '../bundle/programs.js';
-import { billOfMaterials } from './materials.js';
-import { noticesOf } from './notices.js';
+import type { PROGRAM_ENTRIES } from '../bundle/programs.js';
+import { generateSbom } from './materials.js';
+import { renderThirdPartyNotices } from './notices.js';
 import { copyPackages, type InstalledPackage, type Platform } from './packages.js';
 import { shippedPackages } from './shipped.js';
 
 /** The name of a component's file in `dist/programs/`. */
-export type ProgramName = keyof typeof PROGRAMS;
+export type BundleName = keyof typeof PROGRAM_ENTRIES;
 
 /** Files outside the bundles that the components load relative to the package root. */
-const BESIDE = ['dist/runtime/source-maps.js', 'dist/runtime/encryption/failure-converter.js', 'LICENSE'];
-const OF_WORKER = ['dist/workflow-bundle.js', 'dist/workflow-bundle.encrypted.js'];
+const RUNTIME_FILES = [
+  'dist/runtime/source-maps.js',
+  'dist/runtime/encryption/failure-converter.js',
+  'LICENSE',
+];
+const WORKER_FILES = ['dist/workflow-bundle.js', 'dist/workflow-bundle.encrypted.js'];
 
 /**
  * Copies components from a built tree into a directory that needs only Node to run.
@@ -22,30 +26,30 @@ const OF_WORKER = ['dist/workflow-bundle.js', 'dist/workflow-bundle.encrypted.js
  * @param options.also additional files and directories, relative to the root
  * @returns all included packages, bundled or external
  */
-export async function layOut(options: {
+export async function layOutDistribution(options: {
   root: string;
   to: string;
   platform: Platform;
-  programs: readonly ProgramName[];
+  programs: readonly BundleName[];
   also?: readonly string[];
 }): Promise<InstalledPackage[]> {
   const { root, to, platform, also = [] } = options;
   const programs = [...options.programs, 'workflow-thread' as const];
   const { beside, all } = shippedPackages(root, programs);
-  const files = [...BESIDE, ...(programs.includes('worker') ? OF_WORKER : []), ...also];
-  for (const file of [...files, ...(await filesOf(root, programs))]) {
+  const files = [...RUNTIME_FILES, ...(programs.includes('worker') ? WORKER_FILES : []), ...also];
+  for (const file of [...files, ...(await listBundleFiles(root, programs))]) {
     await mkdir(dirname(join(to, file)), { recursive: true });
     await cp(join(root, file), join(to, file), { recursive: true });
   }
   await copyPackages(beside, { root, to, platform });
-  await writeFile(join(to, 'package.json'), manifestOf(root));
-  await writeFile(join(to, 'THIRD-PARTY-NOTICES.txt'), noticesOf(root, all));
-  await writeFile(join(to, 'sbom.cdx.json'), await billOfMaterials(root, all));
+  await writeFile(join(to, 'package.json'), renderPackageJson(root));
+  await writeFile(join(to, 'THIRD-PARTY-NOTICES.txt'), renderThirdPartyNotices(root, all));
+  await writeFile(join(to, 'sbom.cdx.json'), await generateSbom(root, all));
   return all;
 }
 
 /** Lists the files of the bundles, including their source maps and chunks. */
-async function filesOf(root: string, programs: readonly ProgramName[]): Promise<string[]> {
+async function listBundleFiles(root: string, programs: readonly BundleName[]): Promise<string[]> {
   const folder = join('dist', 'programs');
   const names = await readdir(join(root, folder));
   return programs.flatMap((name) =>
@@ -56,7 +60,7 @@ async function filesOf(root: string, programs: readonly ProgramName[]): Promise<
 }
 
 /** Returns a minimal package.json. The components need only the version and the module type. */
-function manifestOf(root: string): string {
+function renderPackageJson(root: string): string {
   const { name, version, license, type } = JSON.parse(
     readFileSync(join(root, 'package.json'), 'utf8'),
   ) as Record<string, string>;

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PROGRAM_PACKAGES, type ProgramPackages } from '../bundle/programs.js';
-import { type InstalledPackage, withDependencies } from './packages.js';
+import { type InstalledPackage, resolveWithDependencies } from './packages.js';
 
 /**
  * Returns the packages that the given bundles of a built tree use.
@@ -19,7 +19,7 @@ export function shippedPackages(
     ProgramPackages
   >;
   const used = (bundles ?? Object.keys(known)).flatMap((name) => known[name] ?? []);
-  const beside = withDependencies(root, [...new Set(used.flatMap(({ outside }) => outside))]);
+  const beside = resolveWithDependencies(root, [...new Set(used.flatMap(({ outside }) => outside))]);
   const all = [...beside, ...used.flatMap(({ inside }) => inside)];
   return { beside, all: [...new Map(all.map((one) => [`${one.name}@${one.version}`, one])).values()] };
 }

@@ -20,7 +20,7 @@ const plugin = (await import(pathToFileURL(join(root, 'scripts/lint/boundaries-p
   default: { rules: Record<'folders' | 'specifiers', Rule> };
 };
 
-function judge(
+function lint(
   rule: 'folders' | 'specifiers',
   file: string,
   source: string,
@@ -45,12 +45,12 @@ it('rejects every form of import that the boundary tables do not allow', () => {
     'ImportExpression',
     'TSImportType',
   ]) {
-    expect(judge('folders', 'kube/a.ts', '../runtime/b.js', type)).toEqual([message]);
+    expect(lint('folders', 'kube/a.ts', '../runtime/b.js', type)).toEqual([message]);
   }
-  expect(judge('folders', 'kube/a.ts', '../runtime/b.js', 'ImportDeclaration', 'type')).toEqual([message]);
-  expect(judge('folders', 'kube/a.ts', '../api/core/b.js')).toEqual([]);
-  expect(judge('folders', 'kube/a.ts', 'undici')).toEqual([]);
-  expect(judge('folders', 'test/a.ts', '../crd-bridge/b.js')).toEqual([]);
+  expect(lint('folders', 'kube/a.ts', '../runtime/b.js', 'ImportDeclaration', 'type')).toEqual([message]);
+  expect(lint('folders', 'kube/a.ts', '../api/core/b.js')).toEqual([]);
+  expect(lint('folders', 'kube/a.ts', 'undici')).toEqual([]);
+  expect(lint('folders', 'test/a.ts', '../crd-bridge/b.js')).toEqual([]);
 });
 
 it.each([
@@ -61,30 +61,30 @@ it.each([
   ['crd-bridge/core/a.ts', '../../workflows/plan/contract.js'],
   ['crd-bridge/webhook/a.ts', '../../api/placement/b.js'],
 ])('forbids shared code in %s to import the system file %s', (file, source) => {
-  expect(judge('folders', file, source)).toEqual([expect.stringContaining('shared by all systems')]);
+  expect(lint('folders', file, source)).toEqual([expect.stringContaining('shared by all systems')]);
 });
 
 it('allows a test of shared code to import a system', () => {
-  expect(judge('folders', 'api/core/a.test.ts', '../plan/b.js')).toEqual([]);
+  expect(lint('folders', 'api/core/a.test.ts', '../plan/b.js')).toEqual([]);
 });
 
 it('lets workflow code import only what runs in the sandbox, types included', () => {
   const message = ['Workflow code may import only what runs in the sandbox: see import-boundaries.js.'];
-  expect(judge('specifiers', 'workflows/plan/a.ts', 'zod')).toEqual(message);
-  expect(judge('specifiers', 'workflows/plan/a.ts', 'node:fs', 'ImportDeclaration', 'type')).toEqual(message);
-  expect(judge('specifiers', 'workflows/plan/a.ts', '../../api/core/canonical.js')).toEqual(message);
-  expect(judge('specifiers', 'workflows/plan/a.ts', '../../api/core/json.js')).toEqual([]);
-  expect(judge('specifiers', 'workflows/plan/a.ts', '@temporalio/workflow')).toEqual([]);
-  expect(judge('specifiers', 'workflows/plan/sealed.ts', 'node:crypto')).toEqual([]);
-  expect(judge('specifiers', 'workflows/plan/a.test.ts', 'vitest')).toEqual([]);
+  expect(lint('specifiers', 'workflows/plan/a.ts', 'zod')).toEqual(message);
+  expect(lint('specifiers', 'workflows/plan/a.ts', 'node:fs', 'ImportDeclaration', 'type')).toEqual(message);
+  expect(lint('specifiers', 'workflows/plan/a.ts', '../../api/core/canonical.js')).toEqual(message);
+  expect(lint('specifiers', 'workflows/plan/a.ts', '../../api/core/json.js')).toEqual([]);
+  expect(lint('specifiers', 'workflows/plan/a.ts', '@temporalio/workflow')).toEqual([]);
+  expect(lint('specifiers', 'workflows/plan/sealed.ts', 'node:crypto')).toEqual([]);
+  expect(lint('specifiers', 'workflows/plan/a.test.ts', 'vitest')).toEqual([]);
 });
 
 it("keeps command implementations out of the CLI's static imports", () => {
   const file = 'client/cli/core/commands/get.ts';
-  expect(judge('specifiers', file, '../work/get.js')).toEqual([
+  expect(lint('specifiers', file, '../work/get.js')).toEqual([
     'Import the implementation from work/ inside the action. A static import slows every CLI invocation.',
   ]);
-  expect(judge('specifiers', file, '../work/get.js', 'ImportDeclaration', 'type')).toEqual([]);
-  expect(judge('specifiers', file, '../work/get.js', 'ImportExpression')).toEqual([]);
-  expect(judge('specifiers', file, 'commander')).toEqual([]);
+  expect(lint('specifiers', file, '../work/get.js', 'ImportDeclaration', 'type')).toEqual([]);
+  expect(lint('specifiers', file, '../work/get.js', 'ImportExpression')).toEqual([]);
+  expect(lint('specifiers', file, 'commander')).toEqual([]);
 });

@@ -1,16 +1,16 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { WALKS } from '../../test/big/manual/walks.js';
-import { pagesBelow } from '../site/places.js';
-import { shellBlocks, uncovered } from './blocks.js';
+import { listMarkdownPages } from '../site/places.js';
+import { findShellBlocks, findUncoveredBlocks } from './blocks.js';
 
-const PAGES = ['README.md', ...pagesBelow('.', 'docs'), ...pagesBelow('.', 'examples')];
+const PAGES = ['README.md', ...listMarkdownPages('.', 'docs'), ...listMarkdownPages('.', 'examples')];
 
 describe('shell blocks in the manual', () => {
   it('are each run by a test or have a no-run reason', () => {
-    const blocks = PAGES.flatMap((page) => shellBlocks(page, readFileSync(page, 'utf8')));
+    const blocks = PAGES.flatMap((page) => findShellBlocks(page, readFileSync(page, 'utf8')));
     expect(blocks.length).toBeGreaterThan(60);
-    expect(uncovered(blocks, WALKS)).toEqual([]);
+    expect(findUncoveredBlocks(blocks, WALKS)).toEqual([]);
     for (const { page, line, reason } of blocks)
       if (reason !== undefined) expect(reason.length, `${page}:${line}`).toBeGreaterThan(20);
   });
@@ -25,7 +25,7 @@ describe('shellBlocks', () => {
       '```yaml\nkind: none\n```',
       '```text\nfive\n```',
     ].join('\n\n');
-    expect(shellBlocks('here.md', page)).toEqual([
+    expect(findShellBlocks('here.md', page)).toEqual([
       { page: 'here.md', line: 2, text: 'one\ntwo\n' },
       { page: 'here.md', line: 10, text: 'three\n', reason: 'it takes an hour' },
       { page: 'here.md', line: 16, text: 'four \\\n  five\n' },
@@ -33,14 +33,14 @@ describe('shellBlocks', () => {
   });
 
   it('reports a block without a step, a step without a block, and a test that does not read the page', () => {
-    const blocks = shellBlocks('here.md', '```sh\none\n```\n\n```sh\ntwo\n```\n');
+    const blocks = findShellBlocks('here.md', '```sh\none\n```\n\n```sh\ntwo\n```\n');
     const step = (begins: string, more = {}) => ({ page: 'here.md', steps: [{ begins, ...more }] });
-    expect(uncovered(blocks, [step('one')])).toEqual(['here.md:6: no step runs "two"']);
-    expect(uncovered(blocks, [step('one'), step('two'), step('three')])).toEqual([
+    expect(findUncoveredBlocks(blocks, [step('one')])).toEqual(['here.md:6: no step runs "two"']);
+    expect(findUncoveredBlocks(blocks, [step('one'), step('two'), step('three')])).toEqual([
       'here.md: has no block "three"',
     ]);
-    expect(uncovered(blocks, [step('two'), step('one')])).toHaveLength(2);
-    expect(uncovered(blocks, [step('one'), step('two', { by: 'package.json' })])).toEqual([
+    expect(findUncoveredBlocks(blocks, [step('two'), step('one')])).toHaveLength(2);
+    expect(findUncoveredBlocks(blocks, [step('one'), step('two', { by: 'package.json' })])).toEqual([
       'here.md: "two" is not run by package.json',
     ]);
   });

@@ -11,7 +11,7 @@ export interface ShellBlock {
 }
 
 /** How to run one shell block. Steps are in the same order as the page's blocks. */
-export interface Step {
+export interface WalkthroughStep {
   /** The start of the block's text, used to detect that the steps no longer match the page. */
   begins: string;
   /** Text substitutions that a reader would make, such as generated names and local paths. */
@@ -27,14 +27,14 @@ export interface Step {
 }
 
 /** The steps that run one page. */
-export interface Walk {
+export interface Walkthrough {
   page: string;
   /** Files that the page asks the reader to create: the file name and the 0-based index of its YAML block. */
   files?: Readonly<Record<string, number>>;
-  steps: readonly Step[];
+  steps: readonly WalkthroughStep[];
 }
 
-export function shellBlocks(page: string, text: string): ShellBlock[] {
+export function findShellBlocks(page: string, text: string): ShellBlock[] {
   return [...text.matchAll(/^( *)```(?:sh|shell|bash|console)\n([^]*?)^\1```/gm)].map((match) => {
     const [, indent = '', body = ''] = match;
     const before = text.slice(0, match.index);
@@ -48,7 +48,7 @@ export function shellBlocks(page: string, text: string): ShellBlock[] {
   });
 }
 
-export const yamlBlocks = (text: string): string[] =>
+export const findYamlBlocks = (text: string): string[] =>
   [...text.matchAll(/^```yaml\n([^]*?)^```/gm)].map(([, body = '']) => body);
 
 /**
@@ -56,19 +56,19 @@ export const yamlBlocks = (text: string): string[] =>
  *
  * @param blocks the shell blocks of all pages
  */
-export function uncovered(blocks: readonly ShellBlock[], walks: readonly Walk[]): string[] {
+export function findUncoveredBlocks(blocks: readonly ShellBlock[], walks: readonly Walkthrough[]): string[] {
   const pages = new Set([...blocks.map(({ page }) => page), ...walks.map(({ page }) => page)]);
   return [...pages].flatMap((page) => {
-    const shown = blocks.filter((block) => block.page === page && block.reason === undefined);
+    const runnable = blocks.filter((block) => block.page === page && block.reason === undefined);
     const steps = walks.filter((walk) => walk.page === page).flatMap((walk) => walk.steps);
-    const faults = shown
+    const unmatched = runnable
       .map(({ line, text }, at) => ({ line, text, step: steps[at] }))
       .filter(({ text, step }) => step === undefined || !text.startsWith(step.begins))
       .map(({ line, text }) => `${page}:${line}: no step runs "${text.split('\n', 1)[0]}"`);
-    const left = steps.slice(shown.length).map(({ begins }) => `${page}: has no block "${begins}"`);
-    const lost = steps
+    const extraSteps = steps.slice(runnable.length).map(({ begins }) => `${page}: has no block "${begins}"`);
+    const wrongTests = steps
       .filter(({ by }) => by !== undefined && !(existsSync(by) && readFileSync(by, 'utf8').includes(page)))
       .map(({ begins, by }) => `${page}: "${begins}" is not run by ${by}`);
-    return [...faults, ...left, ...lost];
+    return [...unmatched, ...extraSteps, ...wrongTests];
   });
 }

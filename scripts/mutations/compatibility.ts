@@ -1,10 +1,10 @@
-import type { Guard, Mutation } from './mutation.js';
+import type { MutationGuard, Mutation } from './mutation.js';
 
-const SURFACE: readonly Guard[] = [{ kind: 'built', files: ['test/compat/surface.test.ts'] }];
-const REPLAY: readonly Guard[] = [{ kind: 'built', files: ['test/compat/histories.test.ts'] }];
+const SURFACE: readonly MutationGuard[] = [{ kind: 'built', files: ['test/compat/surface.test.ts'] }];
+const REPLAY: readonly MutationGuard[] = [{ kind: 'built', files: ['test/compat/histories.test.ts'] }];
 
 /** Changes that would break a release's clients or its runs in progress. */
-export const OF_COMPATIBILITY: readonly Mutation[] = [
+export const COMPATIBILITY_MUTATIONS: readonly Mutation[] = [
   {
     name: 'renamed-flag',
     breaks: 'a released flag is renamed without an alias',

@@ -1,35 +1,35 @@
-import type { Edit, Mutation } from './mutation.js';
+import type { MutationEdit, Mutation } from './mutation.js';
 
 /** Builds a migration mutation that the fuzz test's fixed schedules must detect. */
-const ofMigrations = (name: string, breaks: string, edit: Edit): Mutation => ({
+const migrationMutation = (name: string, breaks: string, edit: MutationEdit): Mutation => ({
   name,
   breaks,
   edits: [edit],
   guards: [{ kind: 'tests', files: ['test/fuzz/migration/stages.test.ts'] }],
 });
 
-export const OF_MIGRATION: readonly Mutation[] = [
-  ofMigrations('flip', 'a cluster is switched to the target hub before it is prepared', {
+export const MIGRATION_MUTATIONS: readonly Mutation[] = [
+  migrationMutation('flip', 'a cluster is switched to the target hub before it is prepared', {
     file: 'components/migration/hub-agent/source/cluster.ts',
     from: 'if (missing === undefined) await',
     to: 'await',
   }),
-  ofMigrations('revoke', 'the credential is revoked before its clusters are secured', {
+  migrationMutation('revoke', 'the credential is revoked before its clusters are secured', {
     file: 'workflows/migration/shared-objects.ts',
     from: 'dependants.size > 0',
     to: 'dependants.size < 0',
   }),
-  ofMigrations('old-proof', 'a cluster is deleted on a proof of any age', {
+  migrationMutation('old-proof', 'a cluster is deleted on a proof of any age', {
     file: 'components/migration/hub-agent/source/steps.ts',
     from: 'AGE_MS = 30_000',
     to: 'AGE_MS = Infinity',
   }),
-  ofMigrations('late-write', 'a stale write passes a later fence mark', {
+  migrationMutation('late-write', 'a stale write passes a later fence mark', {
     file: 'components/migration/hub-agent/fence.ts',
     from: 'write) <= 0',
     to: 'write) <= 99',
   }),
-  ofMigrations('late-arrival', 'arrival is not checked again after a rejection', {
+  migrationMutation('late-arrival', 'arrival is not checked again after a rejection', {
     file: 'components/migration/hub-agent/target/copy.ts',
     from: 'hasArrived((await welcome(context, name)).work)',
     to: 'false',

@@ -3,11 +3,11 @@ export interface Mutation {
   name: string;
   breaks: string;
   /** One edit for each place that enforces the guarantee, so that no remaining check masks the mutation. */
-  edits: readonly Edit[];
-  guards: readonly Guard[];
+  edits: readonly MutationEdit[];
+  guards: readonly MutationGuard[];
 }
 
-export interface Edit {
+export interface MutationEdit {
   file: string;
   /** Must occur in the file exactly once. */
   from: string;
@@ -15,7 +15,7 @@ export interface Edit {
 }
 
 /** A test that fails if it detects the mutation. */
-export type Guard =
+export type MutationGuard =
   | { kind: 'tests'; files: readonly string[] }
   /** Tests that need the build but no servers. */
   | { kind: 'built'; files: readonly string[] }

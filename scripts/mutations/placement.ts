@@ -1,6 +1,6 @@
 import type { Mutation } from './mutation.js';
 
-export const OF_PLACEMENT: readonly Mutation[] = [
+export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'pl-token',
     breaks: 'a manifest is overwritten with an older token',

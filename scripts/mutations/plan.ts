@@ -1,6 +1,6 @@
 import type { Mutation } from './mutation.js';
 
-export const OF_PLAN: readonly Mutation[] = [
+export const PLAN_MUTATIONS: readonly Mutation[] = [
   {
     name: 'idempotency',
     breaks: 'every process sends its own idempotency keys',

@@ -1,6 +1,6 @@
 import type { Mutation } from './mutation.js';
 
-export const OF_TASK_FLOW: readonly Mutation[] = [
+export const TASK_FLOW_MUTATIONS: readonly Mutation[] = [
   {
     name: 'flow-round',
     breaks: 'an interrupted attempt is retried with a different key',

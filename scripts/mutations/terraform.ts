@@ -1,6 +1,6 @@
 import type { Mutation } from './mutation.js';
 
-export const OF_TERRAFORM: readonly Mutation[] = [
+export const TERRAFORM_MUTATIONS: readonly Mutation[] = [
   {
     name: 'tf-fence',
     breaks: 'an operation starts with any nonce',

@@ -43,7 +43,7 @@ const SOURCE = { type: 'prometheus', uid: '${datasource}' };
 /** Grafana's dashboard schema version. Newer Grafana releases migrate it on import. */
 const SCHEMA_VERSION = 39;
 
-export function dashboardFile(dashboard: Dashboard): string {
+export function renderDashboard(dashboard: Dashboard): string {
   return `${JSON.stringify(dashboardJson(dashboard), undefined, 2)}\n`;
 }
 
@@ -122,17 +122,17 @@ function panelJson(panel: Panel): object {
       ...(isInstant && { instant: true, range: false }),
       ...(kind === 'table' && { format: 'table' }),
     })),
-    fieldConfig: { defaults: defaultsOf(panel), overrides: [] },
-    options: optionsOf(kind),
+    fieldConfig: { defaults: buildFieldDefaults(panel), overrides: [] },
+    options: buildPanelOptions(kind),
   };
 }
 
-function defaultsOf({ unit, kind = 'lines', alarm, none, stacked }: Panel): object {
+function buildFieldDefaults({ unit, kind = 'lines', alarm, none, stacked }: Panel): object {
   const isAlarming = kind === 'number' && alarm !== undefined;
   return {
     unit,
     ...(none !== undefined && { noValue: none }),
-    ...(isAlarming && { color: { mode: 'thresholds' }, thresholds: thresholdsOf(alarm) }),
+    ...(isAlarming && { color: { mode: 'thresholds' }, thresholds: buildThresholds(alarm) }),
     ...(kind === 'lines' && {
       min: 0,
       custom: {
@@ -145,7 +145,7 @@ function defaultsOf({ unit, kind = 'lines', alarm, none, stacked }: Panel): obje
   };
 }
 
-const thresholdsOf = ({ at, below }: NonNullable<Panel['alarm']>): object => ({
+const buildThresholds = ({ at, below }: NonNullable<Panel['alarm']>): object => ({
   mode: 'absolute',
   steps: [
     { value: null, color: below === true ? 'red' : 'green' },
@@ -153,7 +153,7 @@ const thresholdsOf = ({ at, below }: NonNullable<Panel['alarm']>): object => ({
   ],
 });
 
-function optionsOf(kind: NonNullable<Panel['kind']>): object {
+function buildPanelOptions(kind: NonNullable<Panel['kind']>): object {
   switch (kind) {
     case 'lines':
       return {
@@ -168,7 +168,7 @@ function optionsOf(kind: NonNullable<Panel['kind']>): object {
 }
 
 /** Queries the quantiles of a histogram, grouped by the given labels. */
-export function quantiles(
+export function quantileQueries(
   metric: string,
   { by = [], of = [0.5, 0.99], where = '' }: { by?: string[]; of?: number[]; where?: string } = {},
 ): Query[] {
@@ -181,21 +181,22 @@ export function quantiles(
 }
 
 /** Queries the p99 schedule-to-start latency per task queue. */
-export const slotWaits = (): Query[] =>
+export const scheduleToStartQueries = (): Query[] =>
   ['activity', 'workflow_task'].flatMap((task) =>
-    quantiles(`temporal_${task}_schedule_to_start_latency_seconds`, { by: ['task_queue'], of: [0.99] }).map(
-      ({ expr }) => ({ expr, legend: `${task} {{task_queue}}` }),
-    ),
+    quantileQueries(`temporal_${task}_schedule_to_start_latency_seconds`, {
+      by: ['task_queue'],
+      of: [0.99],
+    }).map(({ expr }) => ({ expr, legend: `${task} {{task_queue}}` })),
   );
 
 /** Queries the per-second rate of a counter, grouped by the given labels. */
-export const rates = (metric: string, by: string[], where = ''): Query => ({
+export const rateQuery = (metric: string, by: string[], where = ''): Query => ({
   expr: `sum by (${by.join(', ')}) (rate(${metric}${where}[$__rate_interval]))`,
   legend: by.map((label) => `{{${label}}}`).join(' '),
 });
 
 /** Queries a gauge for which every replica reports the cluster-wide value. */
-export const whole = (metric: string, by: string[], where = ''): Query => ({
+export const maxAcrossReplicas = (metric: string, by: string[], where = ''): Query => ({
   expr: `max by (${by.join(', ')}) (${metric}${where})`,
   legend: by.map((label) => `{{${label}}}`).join(' '),
 });

@@ -1,31 +1,31 @@
 import { parse, stringify } from 'yaml';
-import { dashboardFile } from './dashboard.js';
-import { CAPACITY } from './dashboards/capacity.js';
-import { OVERVIEW } from './dashboards/overview.js';
-import { RUNS } from './dashboards/runs.js';
-import { METRICS_PAGE, metricsPage } from './metrics-page.js';
-import { metricTable } from './metric-table.js';
+import { renderDashboard } from './dashboard.js';
+import { CAPACITY_DASHBOARD } from './dashboards/capacity.js';
+import { OVERVIEW_DASHBOARD } from './dashboards/overview.js';
+import { RUN_DASHBOARD } from './dashboards/runs.js';
+import { METRICS_PAGE, renderMetricsPage } from './metrics-page.js';
+import { collectMetrics } from './metric-table.js';
 
-export const DASHBOARDS = [OVERVIEW, RUNS, CAPACITY];
+export const DASHBOARDS = [OVERVIEW_DASHBOARD, RUN_DASHBOARD, CAPACITY_DASHBOARD];
 
 /** The hand-written alert rules, as a Prometheus rule file. */
-export const ALERTS = 'deploy/observability/alerts.yaml';
+export const ALERTS_FILE = 'deploy/observability/alerts.yaml';
 /** The same rules as a PrometheusRule, for the Prometheus Operator. */
-const RULE_OBJECT = 'deploy/observability/prometheus-rule.yaml';
+const PROMETHEUS_RULE_FILE = 'deploy/observability/prometheus-rule.yaml';
 
 /** Generates the metrics page, the dashboards and the PrometheusRule, keyed by path. */
-export function observabilityFiles(alerts: string): Map<string, string> {
+export function generateObservabilityFiles(alerts: string): Map<string, string> {
   return new Map([
-    [METRICS_PAGE, metricsPage(metricTable())],
-    [RULE_OBJECT, ruleObject(alerts)],
+    [METRICS_PAGE, renderMetricsPage(collectMetrics())],
+    [PROMETHEUS_RULE_FILE, renderPrometheusRule(alerts)],
     ...DASHBOARDS.map(
       (dashboard) =>
-        [`deploy/observability/dashboards/${dashboard.uid}.json`, dashboardFile(dashboard)] as const,
+        [`deploy/observability/dashboards/${dashboard.uid}.json`, renderDashboard(dashboard)] as const,
     ),
   ]);
 }
 
-function ruleObject(alerts: string): string {
+function renderPrometheusRule(alerts: string): string {
   const object = {
     apiVersion: 'monitoring.coreos.com/v1',
     kind: 'PrometheusRule',

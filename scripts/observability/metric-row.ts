@@ -1,4 +1,4 @@
-import type { ProgramName } from '../../runtime/program-metrics.js';
+import type { CoreComponentName } from '../../runtime/program-metrics.js';
 
 export interface MetricRow {
   name: string;
@@ -6,7 +6,7 @@ export interface MetricRow {
   labels: readonly string[];
   help: string;
   /** The components that export the metric. */
-  programs: readonly ProgramName[];
+  programs: readonly CoreComponentName[];
   /** The metric appears only after the first event that it counts. */
   isRare?: true;
 }

@@ -1,10 +1,10 @@
 /** Collects the exported metrics, for the manual and for the tests of dashboards and alerts. */
 import { Registry } from 'prom-client';
-import { createMetrics } from '../../crd-bridge/core/metrics.js';
+import { createBridgeMetrics } from '../../crd-bridge/core/metrics.js';
 import { createPlacementMetrics } from '../../crd-bridge/placement/metrics.js';
 import { createPlanMetrics } from '../../crd-bridge/plan/metrics/plan-metrics.js';
-import { createProgramMetrics } from '../../runtime/program-metrics.js';
-import type { ProgramName } from '../../runtime/program-metrics.js';
+import { createComponentMetrics } from '../../runtime/program-metrics.js';
+import type { CoreComponentName } from '../../runtime/program-metrics.js';
 import { createServerMetrics } from '../../components/terraform/server/metrics.js';
 import { PROCESS_METRICS, SDK_METRICS } from './foreign-metrics.js';
 import type { MetricRow, SystemMetricRow } from './metric-row.js';
@@ -38,17 +38,17 @@ const GATEWAY_EVENTS: SystemMetricRow = {
 };
 
 /** Builds the table by registering each component's metrics. */
-export function metricTable(): MetricTable {
+export function collectMetrics(): MetricTable {
   const all = new Set(
     registryOf('server')
       .getMetricsAsArray()
       .map(({ name }) => name),
   );
-  const shared = rowsOf(registryOf('bridge'), ['bridge', 'worker']).map((row) =>
+  const shared = listMetrics(registryOf('bridge'), ['bridge', 'worker']).map((row) =>
     all.has(row.name) ? { ...row, programs: [...row.programs, 'server' as const] } : row,
   );
   const bridge = new Registry();
-  createMetrics(bridge);
+  createBridgeMetrics(bridge);
   createPlanMetrics(bridge);
   const server = new Registry();
   createServerMetrics(server);
@@ -56,18 +56,18 @@ export function metricTable(): MetricTable {
   // The caches are only read during a scrape.
   createPlacementMetrics(placement, {} as Parameters<typeof createPlacementMetrics>[1]);
   return {
-    own: [...shared, ...rowsOf(bridge, ['bridge']), ...rowsOf(server, ['server'])],
-    placement: rowsOf(placement, ['bridge']),
+    own: [...shared, ...listMetrics(bridge, ['bridge']), ...listMetrics(server, ['server'])],
+    placement: listMetrics(placement, ['bridge']),
     migration: [GATEWAY_EVENTS],
     sdk: SDK_METRICS,
     process: PROCESS_METRICS,
   };
 }
 
-const registryOf = (program: ProgramName): Registry =>
-  createProgramMetrics({ program, isReady: () => true }).registry;
+const registryOf = (program: CoreComponentName): Registry =>
+  createComponentMetrics({ program, isReady: () => true }).registry;
 
-function rowsOf(registry: Registry, programs: readonly ProgramName[]): MetricRow[] {
+function listMetrics(registry: Registry, programs: readonly CoreComponentName[]): MetricRow[] {
   const metrics = registry.getMetricsAsArray() as unknown as Registered[];
   return metrics
     .filter(({ name }) => /^(drover|ramen)_/.test(name))

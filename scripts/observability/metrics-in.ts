@@ -1,5 +1,5 @@
 /** A series selector in a PromQL expression. */
-export interface Read {
+export interface SeriesSelector {
   series: string;
   /** The labels that the selector matches on. */
   labels: string[];
@@ -8,7 +8,7 @@ export interface Read {
 const SERIES = /\b((?:drover|temporal|process|nodejs)_[a-z0-9_]+)\b(?:\{([^}]*)\})?/g;
 const LABEL = /([a-zA-Z_]\w*)\s*(?:=~|!~|!=|=)/g;
 
-export const metricsIn = (expression: string): Read[] =>
+export const findSeriesSelectors = (expression: string): SeriesSelector[] =>
   [...expression.matchAll(SERIES)].map(([, series = '', selector = '']) => ({
     series,
     labels: [...selector.matchAll(LABEL)].map(([, label = '']) => label),
@@ -17,7 +17,7 @@ export const metricsIn = (expression: string): Read[] =>
 const GROUPING = /\b(?:by|on|without|ignoring)\s*\(([^)]*)\)/g;
 
 /** Lists the labels in an expression's `by`, `on`, `without` and `ignoring` clauses. */
-export const groupingsIn = (expression: string): string[] =>
+export const findGroupingLabels = (expression: string): string[] =>
   [...expression.matchAll(GROUPING)].flatMap(([, labels = '']) =>
     labels
       .split(',')

@@ -19,7 +19,7 @@ alert rules and Grafana dashboards, and [Runbooks](../operate/runbooks.md) expla
 - Histograms link to traces if [exemplars](../operate/observability.md#exemplars) are enabled.
 `;
 
-export const metricsPage = ({ own, placement, migration, sdk, process }: MetricTable): string =>
+export const renderMetricsPage = ({ own, placement, migration, sdk, process }: MetricTable): string =>
   [
     INTRODUCTION,
     '## Drover\n\nHub agents, the gateway and operators also export `drover_build_info`, `drover_ready`, `drover_memory_limit_bytes` and the `drover_api_` metrics.\n',

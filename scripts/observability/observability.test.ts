@@ -3,15 +3,15 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { anchorsOf } from '../rules/citations.js';
-import { repositoryFiles } from '../rules/files.js';
-import { dashboardFile } from './dashboard.js';
+import { listRepositoryFiles } from '../rules/files.js';
+import { renderDashboard } from './dashboard.js';
 import type { Panel } from './dashboard.js';
-import { ALERTS, DASHBOARDS } from './files.js';
-import { groupingsIn, metricsIn } from './metrics-in.js';
+import { ALERTS_FILE, DASHBOARDS } from './files.js';
+import { findGroupingLabels, findSeriesSelectors } from './metrics-in.js';
 import { seriesOf } from './metric-row.js';
 import type { MetricRow } from './metric-row.js';
-import { metricTable } from './metric-table.js';
-import { metricsPage } from './metrics-page.js';
+import { collectMetrics } from './metric-table.js';
+import { renderMetricsPage } from './metrics-page.js';
 
 interface Rule {
   alert: string;
@@ -22,10 +22,10 @@ interface Rule {
 }
 
 const read = (path: string): string => readFileSync(path, 'utf8');
-const table = metricTable();
+const table = collectMetrics();
 const rows: MetricRow[] = [...table.own, ...table.sdk, ...table.process];
 const bySeries = new Map(rows.flatMap((row) => seriesOf(row).map((series) => [series, row] as const)));
-const { groups } = parse(read(ALERTS)) as { groups: { rules: Rule[] }[] };
+const { groups } = parse(read(ALERTS_FILE)) as { groups: { rules: Rule[] }[] };
 const alerts = groups.flatMap(({ rules }) => rules);
 const panels: Panel[] = DASHBOARDS.flatMap((dashboard) => dashboard.rows.flatMap((row) => row.panels));
 const expressions = [
@@ -37,8 +37,8 @@ const SCRAPED = ['job', 'instance', 'le'];
 
 describe('metrics', () => {
   it('are all on the reference page', () => {
-    const page = metricsPage(table);
-    const defined = repositoryFiles('.')
+    const page = renderMetricsPage(table);
+    const defined = listRepositoryFiles('.')
       .filter((path) => path.endsWith('.ts') && !/^(test|scripts)\/|\.test\.ts$/.test(path))
       .map(read)
       .filter(
@@ -97,7 +97,7 @@ describe('metrics', () => {
 
 describe('dashboard and alert expressions', () => {
   it.each(expressions)('%s uses only existing series and labels', (_, expression) => {
-    const read = metricsIn(expression);
+    const read = findSeriesSelectors(expression);
     expect(read.length).toBeGreaterThan(0);
     const known = new Set(SCRAPED);
     for (const { series, labels } of read) {
@@ -109,11 +109,13 @@ describe('dashboard and alert expressions', () => {
         series,
       ).toEqual([]);
     }
-    expect(groupingsIn(expression).filter((label) => !known.has(label))).toEqual([]);
+    expect(findGroupingLabels(expression).filter((label) => !known.has(label))).toEqual([]);
   });
 
   it('use every metric of the default installation', () => {
-    const used = new Set(expressions.flatMap(([, expr]) => metricsIn(expr).map(({ series }) => series)));
+    const used = new Set(
+      expressions.flatMap(([, expr]) => findSeriesSelectors(expr).map(({ series }) => series)),
+    );
     const unused = table.own.filter((row) => !seriesOf(row).some((series) => used.has(series)));
     expect(unused.map(({ name }) => name)).toEqual([]);
   });
@@ -123,7 +125,7 @@ describe('dashboards', () => {
   it.each(DASHBOARDS.map((dashboard) => [dashboard.title, dashboard] as const))(
     '%s works with any data source and contains no addresses',
     (_, dashboard) => {
-      const text = dashboardFile(dashboard);
+      const text = renderDashboard(dashboard);
       expect(text).not.toMatch(/https?:|localhost|\d+\.\d+\.\d+\.\d+/);
       const { panels, templating } = JSON.parse(text) as {
         panels: {
@@ -187,7 +189,7 @@ describe('alerts', () => {
 describe('PromQL parsing', () => {
   it('finds series, selector labels and grouping labels', () => {
     expect(
-      metricsIn(
+      findSeriesSelectors(
         'sum by (le) (rate(drover_a_seconds_bucket{x="1", y!~"z"}[5m])) / temporal_b_total > process_c',
       ),
     ).toEqual([
@@ -195,6 +197,6 @@ describe('PromQL parsing', () => {
       { series: 'temporal_b_total', labels: [] },
       { series: 'process_c', labels: [] },
     ]);
-    expect(groupingsIn('sum by (a, b) (x) * on (job) group_left (c) y')).toEqual(['a', 'b', 'job']);
+    expect(findGroupingLabels('sum by (a, b) (x) * on (job) group_left (c) y')).toEqual(['a', 'b', 'job']);
   });
 });

@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
  * @param options.time - the modification time of all files, in seconds since the Unix epoch
  * @throws Error if GNU tar is not installed
  */
-export async function pack(options: {
+export async function createTarball(options: {
   parent: string;
   folder: string;
   to: string;

@@ -5,20 +5,20 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { billOfMaterials } from '../layout/materials.js';
+import { generateSbom } from '../layout/materials.js';
 import { buildSite } from '../site/build.js';
-import { pack } from './archive.js';
+import { createTarball } from './archive.js';
 import { packChart } from './chart.js';
-import { packCommandLine, TARGETS } from './command-line.js';
-import type { Target } from './command-line.js';
+import { packCli, RELEASE_TARGETS } from './command-line.js';
+import type { ReleaseTarget } from './command-line.js';
 import { krewManifest, type KrewArchive } from './krew.js';
 import type { SigningKey } from './minisign.js';
-import { notesOf } from './state.js';
+import { extractReleaseNotes } from './state.js';
 
 const run = promisify(execFile);
 
 /** The inputs of a release. */
-export interface ReleaseParts {
+export interface ReleaseInputs {
   root: string;
   version: string;
   /** The commit, and its time in seconds since the epoch. */
@@ -31,9 +31,9 @@ export interface ReleaseParts {
   image: string;
   key: SigningKey;
   /** Default: all. */
-  targets?: readonly Target[];
+  targets?: readonly ReleaseTarget[];
   /** Called before each step. */
-  readonly say: (step: string) => void;
+  readonly onStep: (step: string) => void;
 }
 
 /** Lists every other file with its digest, as `sha256sum --check` reads it. */
@@ -47,39 +47,39 @@ const CHECKSUMS = 'SHA256SUMS';
  */
 export async function buildRelease(
   folder: string,
-  parts: ReleaseParts,
+  inputs: ReleaseInputs,
 ): Promise<{ name: string; bytes: number }[]> {
-  const { root, version, say } = parts;
+  const { root, version, onStep } = inputs;
   await rm(folder, { recursive: true, force: true });
   await mkdir(folder, { recursive: true });
-  say('source archive for the image build');
-  await writeSource(folder, parts);
-  say('chart');
-  await packChart(folder, parts);
-  say('CRDs');
-  await writeFile(join(folder, `drover-crds-${version}.yaml`), await definitions(root));
-  say('manual');
-  await packManual(folder, parts);
+  onStep('source archive for the image build');
+  await writeSource(folder, inputs);
+  onStep('chart');
+  await packChart(folder, inputs);
+  onStep('CRDs');
+  await writeFile(join(folder, `drover-crds-${version}.yaml`), await concatenateCrds(root));
+  onStep('manual');
+  await packManual(folder, inputs);
   const archives: KrewArchive[] = [];
-  for (const target of parts.targets ?? TARGETS) {
-    say(`CLI for ${target.name}`);
-    const file = await packCommandLine({ ...parts, target, folder });
+  for (const target of inputs.targets ?? RELEASE_TARGETS) {
+    onStep(`CLI for ${target.name}`);
+    const file = await packCli({ ...inputs, target, folder });
     archives.push({ target, file, sha256: await digestOf(join(folder, file)) });
   }
-  say('krew manifest, bill of materials, notes');
-  await writeFile(join(folder, 'dr.yaml'), krewManifest({ ...parts, archives }));
-  await writeFile(join(folder, 'drover.cdx.json'), await billOfMaterials(root, 'all'));
+  onStep('krew manifest, bill of materials, notes');
+  await writeFile(join(folder, 'dr.yaml'), krewManifest({ ...inputs, archives }));
+  await writeFile(join(folder, 'drover.cdx.json'), await generateSbom(root, 'all'));
   const changelog = await readFile(join(root, 'CHANGELOG.md'), 'utf8');
-  await writeFile(join(folder, 'NOTES.md'), `${notesOf(changelog, version)}\n`);
-  say('checksums and signature');
-  await seal(folder, parts);
+  await writeFile(join(folder, 'NOTES.md'), `${extractReleaseNotes(changelog, version)}\n`);
+  onStep('checksums and signature');
+  await writeSignedChecksums(folder, inputs);
   const files = (await readdir(folder)).sort();
   return Promise.all(
     files.map(async (name) => ({ name, bytes: (await readFile(join(folder, name))).length })),
   );
 }
 
-async function writeSource(folder: string, { root, version, commit }: ReleaseParts): Promise<void> {
+async function writeSource(folder: string, { root, version, commit }: ReleaseInputs): Promise<void> {
   const name = `drover-${version}`;
   await run(
     'git',
@@ -98,26 +98,26 @@ async function writeSource(folder: string, { root, version, commit }: ReleasePar
 }
 
 /** Packs the manual as a static site that can be opened from disk. */
-async function packManual(folder: string, { version, time }: ReleaseParts): Promise<void> {
+async function packManual(folder: string, { version, time }: ReleaseInputs): Promise<void> {
   const parent = await mkdtemp(join(tmpdir(), 'drover-manual-'));
   const name = `drover-${version}-manual`;
   try {
     await buildSite(join(parent, name));
-    await pack({ parent, folder: name, to: join(folder, `${name}.tar.gz`), time });
+    await createTarball({ parent, folder: name, to: join(folder, `${name}.tar.gz`), time });
   } finally {
     await rm(parent, { recursive: true, force: true });
   }
 }
 
 /** Returns all CRDs as one file, for `kubectl apply -f`. */
-async function definitions(root: string): Promise<string> {
+async function concatenateCrds(root: string): Promise<string> {
   const from = join(root, 'deploy', 'crds');
   const names = (await readdir(from)).filter((name) => name.endsWith('.yaml')).sort();
   const texts = await Promise.all(names.map((name) => readFile(join(from, name), 'utf8')));
   return texts.join('---\n');
 }
 
-async function seal(folder: string, { version, commit, key }: ReleaseParts): Promise<void> {
+async function writeSignedChecksums(folder: string, { version, commit, key }: ReleaseInputs): Promise<void> {
   const names = (await readdir(folder)).sort();
   const lines = await Promise.all(
     names.map(async (name) => `${await digestOf(join(folder, name))}  ${name}\n`),

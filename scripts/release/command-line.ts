@@ -3,11 +3,11 @@ import { chmod, copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Platform } from '../layout/packages.js';
-import { layOut, type ProgramName } from '../layout/programs.js';
-import { pack } from './archive.js';
+import { layOutDistribution, type BundleName } from '../layout/programs.js';
+import { createTarball } from './archive.js';
 
 /** A platform, with the names that archives, krew and images use, and the names that Node uses. */
-export interface Target {
+export interface ReleaseTarget {
   /** `linux-amd64`. */
   name: string;
   os: Platform['os'];
@@ -18,7 +18,7 @@ export interface Target {
 const ARCHITECTURES = { amd64: 'x64', arm64: 'arm64' } as const;
 
 /** Windows is not supported, because the local environment needs POSIX processes. */
-export const TARGETS: readonly Target[] = (['linux', 'darwin'] as const).flatMap((os) =>
+export const RELEASE_TARGETS: readonly ReleaseTarget[] = (['linux', 'darwin'] as const).flatMap((os) =>
   (['amd64', 'arm64'] as const).map((arch) => ({
     name: `${os}-${arch}`,
     os,
@@ -28,7 +28,7 @@ export const TARGETS: readonly Target[] = (['linux', 'darwin'] as const).flatMap
 );
 
 /** The CLI and every component that it can start. */
-const PROGRAMS: readonly ProgramName[] = [
+const PROGRAMS: readonly BundleName[] = [
   ...(['drover', 'crd-bridge', 'worker', 'drover-server', 'runner', 'clusternet', 'placement'] as const),
   'oceanbase',
   'oceanbase-simulator',
@@ -50,17 +50,17 @@ const FILES = [
   ...['local/build', 'local/clusternet/crds', 'local/placement/crds'],
 ];
 /** The names of the launchers. `kubectl dr` uses the second one. */
-const NAMES = ['drover', 'kubectl-dr'];
+const LAUNCHER_NAMES = ['drover', 'kubectl-dr'];
 
 /**
  * Builds the archive for one platform.
  *
  * @returns its file name
  */
-export async function packCommandLine(options: {
+export async function packCli(options: {
   root: string;
   version: string;
-  target: Target;
+  target: ReleaseTarget;
   folder: string;
   time: number;
 }): Promise<string> {
@@ -70,13 +70,13 @@ export async function packCommandLine(options: {
   try {
     const to = join(scratch, name);
     await mkdir(to);
-    await layOut({ root, to, platform: target.platform, programs: PROGRAMS, also: FILES });
+    await layOutDistribution({ root, to, platform: target.platform, programs: PROGRAMS, also: FILES });
     await writeFile(join(to, 'bin', 'kubectl-dr.js'), "import './drover.js';\n");
-    for (const launcher of NAMES) {
+    for (const launcher of LAUNCHER_NAMES) {
       await copyFile(join(root, 'scripts', 'release', 'launchers', 'posix.sh'), join(to, launcher));
       await chmod(join(to, launcher), 0o755);
     }
-    await pack({ parent: scratch, folder: name, to: join(folder, `${name}.tar.gz`), time });
+    await createTarball({ parent: scratch, folder: name, to: join(folder, `${name}.tar.gz`), time });
     return `${name}.tar.gz`;
   } finally {
     await rm(scratch, { recursive: true, force: true });

@@ -1,10 +1,10 @@
 /** The manifest with which `kubectl krew` installs the CLI as `kubectl dr`. */
 import { stringify } from 'yaml';
-import type { Target } from './command-line.js';
+import type { ReleaseTarget } from './command-line.js';
 
 /** An archive and the digest that krew verifies. */
 export interface KrewArchive {
-  target: Target;
+  target: ReleaseTarget;
   file: string;
   sha256: string;
 }

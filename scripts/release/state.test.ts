@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { notesOf, problemsOf, type TreeState } from './state.js';
+import { extractReleaseNotes, findReleaseProblems, type TreeState } from './state.js';
 
 const CHANGELOG = `# Changelog
 
@@ -26,7 +26,7 @@ const ready: TreeState = {
 
 describe('a working tree', () => {
   it('is ready for release when all versions match', () => {
-    expect(problemsOf(ready)).toEqual([]);
+    expect(findReleaseProblems(ready)).toEqual([]);
   });
 
   it.each<[string, Partial<TreeState>, string]>([
@@ -50,20 +50,20 @@ describe('a working tree', () => {
     ['no histories', { histories: ['1.2.2'] }, 'test/compat/releases/1.2.3: not recorded'],
     ['uncommitted files', { uncommitted: ['a.ts'] }, 'not committed: a.ts'],
   ])('with %s is not ready', (_, change, problem) => {
-    expect(problemsOf({ ...ready, ...change }).join('\n')).toContain(problem);
+    expect(findReleaseProblems({ ...ready, ...change }).join('\n')).toContain(problem);
   });
 
   it('for a release candidate needs no date', () => {
     const version = '1.2.3-rc.1';
     const candidate = { ...ready, version, tag: `v${version}`, stated: { 'Chart.yaml': version } };
-    expect(problemsOf({ ...candidate, changelog: '## 1.2.3 (not released)\n' })).toEqual([]);
+    expect(findReleaseProblems({ ...candidate, changelog: '## 1.2.3 (not released)\n' })).toEqual([]);
   });
 });
 
 describe('release notes', () => {
   it('are the changelog section of the release, including its subheadings', () => {
-    expect(notesOf(CHANGELOG, '1.2.3')).toBe('New things.\n\n### Of the chart\n\nMore.');
-    expect(notesOf(CHANGELOG, '1.2.2-rc.4')).toBe('Old things.');
-    expect(notesOf(CHANGELOG, '9.9.9')).toBe('');
+    expect(extractReleaseNotes(CHANGELOG, '1.2.3')).toBe('New things.\n\n### Of the chart\n\nMore.');
+    expect(extractReleaseNotes(CHANGELOG, '1.2.2-rc.4')).toBe('Old things.');
+    expect(extractReleaseNotes(CHANGELOG, '9.9.9')).toBe('');
   });
 });

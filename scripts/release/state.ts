@@ -22,16 +22,17 @@ const SEMANTIC_VERSION =
 const HEADING = /^## (\S+) \((.+)\)$/gm;
 
 /** Returns the problems that block a release, one sentence each. */
-export function problemsOf(state: TreeState): string[] {
+export function findReleaseProblems(state: TreeState): string[] {
   const { version, tag, stated, histories, uncommitted } = state;
   const problems: string[] = [];
   if (!SEMANTIC_VERSION.test(version))
     problems.push(`package.json: version ${version} is not a semantic version, such as 1.2.3 or 1.2.3-rc.1`);
-  for (const [place, says] of Object.entries(stated))
-    if (says !== version) problems.push(`${place}: ${says ?? 'nothing'}, but package.json has ${version}`);
+  for (const [location, declared] of Object.entries(stated))
+    if (declared !== version)
+      problems.push(`${location}: ${declared ?? 'nothing'}, but package.json has ${version}`);
   if (tag !== undefined && tag !== `v${version}`)
     problems.push(`tag ${tag}: package.json has ${version}, so the tag must be v${version}`);
-  problems.push(...problemsOfChangelog(state));
+  problems.push(...findChangelogProblems(state));
   const [release = ''] = version.split('-');
   if (!histories.includes(release))
     problems.push(
@@ -41,7 +42,7 @@ export function problemsOf(state: TreeState): string[] {
   return problems;
 }
 
-function problemsOfChangelog({ version, changelog }: TreeState): string[] {
+function findChangelogProblems({ version, changelog }: TreeState): string[] {
   const [newest] = changelog.matchAll(HEADING);
   const [, name, date = ''] = newest ?? [];
   // Release candidates share the section of their release.
@@ -53,7 +54,7 @@ function problemsOfChangelog({ version, changelog }: TreeState): string[] {
 }
 
 /** Returns a release's changelog section, without the heading. */
-export function notesOf(changelog: string, version: string): string {
+export function extractReleaseNotes(changelog: string, version: string): string {
   const [release = ''] = version.split('-');
   const parts = changelog.split(/^## /m).slice(1);
   const part = parts.find((text) => [version, release].includes(text.split(' ', 1)[0] ?? ''));

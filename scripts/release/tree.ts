@@ -22,13 +22,15 @@ const IMAGES: Readonly<Record<string, RegExp>> = {
 };
 
 /** @param tag - the tag to release */
-export async function readTree(root: string, tag: string | undefined): Promise<TreeState> {
+export async function readTreeState(root: string, tag: string | undefined): Promise<TreeState> {
   const read = (path: string): Promise<string> => readFile(join(root, path), 'utf8');
   const { version } = JSON.parse(await read('package.json')) as { version: string };
   const lock = JSON.parse(await read('package-lock.json')) as { version: string };
   const chart = parse(await read('deploy/chart/Chart.yaml')) as { version: string; appVersion: string };
   const images = await Promise.all(
-    Object.entries(IMAGES).map(async ([path, form]) => [path, form.exec(await read(path))?.[1]] as const),
+    Object.entries(IMAGES).map(
+      async ([path, pattern]) => [path, pattern.exec(await read(path))?.[1]] as const,
+    ),
   );
   return {
     version,

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { brokenCitations, citingFiles } from './citations.js';
+import { findBrokenCitations, readCitingFiles } from './citations.js';
 import { readRules } from './rules.js';
 
 it('comments and pages cite rules and headings that exist', { timeout: 60_000 }, () => {
   const ids = new Set(readRules('.').map(({ id }) => id));
-  expect(brokenCitations(citingFiles('.'), ids)).toEqual([]);
+  expect(findBrokenCitations(readCitingFiles('.'), ids)).toEqual([]);
 });
 
 it('reports broken citations in code and in pages', () => {
@@ -21,7 +21,7 @@ it('reports broken citations in code and in pages', () => {
       text: `/** ${unknownRule}, ${unknownRule}; ${gone}, ${here}#what-is-not; plan semantics, ${sign}5 Start. */`,
     },
   ];
-  expect(brokenCitations(files, new Set(['S1.1', 'SEC1']))).toEqual([
+  expect(findBrokenCitations(files, new Set(['S1.1', 'SEC1']))).toEqual([
     `${here}: ${unknownRule}`,
     `bad.ts: ${unknownRule}`,
     `bad.ts: ${gone}`,

@@ -1,22 +1,22 @@
 /** Checks that the rule IDs, pages and headings cited in source files and pages exist. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { repositoryFiles } from './files.js';
+import { listRepositoryFiles } from './files.js';
 
 /** The extensions of files that may contain citations. */
-const CITING = ['.ts', '.js', '.md', '.yaml', '.sh'];
+const CITING_EXTENSIONS = ['.ts', '.js', '.md', '.yaml', '.sh'];
 /** Recorded, copied and generated files, which are not checked. */
-const NOT_OURS = [/^test\/compat\/releases\//, /^test\/samples\//, /^deploy\/crds\//];
+const EXCLUDED = [/^test\/compat\/releases\//, /^test\/samples\//, /^deploy\/crds\//];
 
-export interface Page {
+export interface TextFile {
   path: string;
   text: string;
 }
 
-export function citingFiles(root: string): Page[] {
-  return repositoryFiles(root)
-    .filter((path) => CITING.some((end) => path.endsWith(end)))
-    .filter((path) => !NOT_OURS.some((pattern) => pattern.test(path)))
+export function readCitingFiles(root: string): TextFile[] {
+  return listRepositoryFiles(root)
+    .filter((path) => CITING_EXTENSIONS.some((end) => path.endsWith(end)))
+    .filter((path) => !EXCLUDED.some((pattern) => pattern.test(path)))
     .map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }));
 }
 
@@ -27,7 +27,7 @@ export function citingFiles(root: string): Page[] {
  *
  * @param ids the IDs of all rules
  */
-export function brokenCitations(files: readonly Page[], ids: ReadonlySet<string>): string[] {
+export function findBrokenCitations(files: readonly TextFile[], ids: ReadonlySet<string>): string[] {
   const headings = new Map(
     files.filter(({ path }) => path.endsWith('.md')).map(({ path, text }) => [path, anchorsOf(text)]),
   );
@@ -40,13 +40,13 @@ export function brokenCitations(files: readonly Page[], ids: ReadonlySet<string>
     const pages = isPage
       ? []
       : [...text.matchAll(/\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g)].map(([cited]) => cited);
-    const lost = pages.filter((cited) => {
+    const missing = pages.filter((cited) => {
       const [page = '', anchor] = cited.split('#');
       const known = headings.get(page);
       return known === undefined || (anchor !== undefined && !known.has(anchor));
     });
     const signs = isPage ? [] : [...text.matchAll(/\u00a7\w*/g)].map(([sign]) => sign);
-    return [...new Set([...rules, ...lost, ...signs])].map((cited) => `${path}: ${cited}`);
+    return [...new Set([...rules, ...missing, ...signs])].map((cited) => `${path}: ${cited}`);
   });
 }
 

@@ -1,11 +1,11 @@
 import { posix } from 'node:path';
 
 /** Removes fenced code blocks from Markdown. */
-export const prose = (text: string): string => text.replaceAll(/^( *)(`{3,})[^]*?^\1\2$/gm, '');
+export const stripCodeBlocks = (text: string): string => text.replaceAll(/^( *)(`{3,})[^]*?^\1\2$/gm, '');
 
 /** Lists the link targets in a page, excluding URLs. */
-export const linksOf = (text: string): string[] =>
-  [...prose(text).matchAll(/\]\(([^)\s]+)\)/g)]
+export const findLocalLinks = (text: string): string[] =>
+  [...stripCodeBlocks(text).matchAll(/\]\(([^)\s]+)\)/g)]
     .map(([, link = '']) => link)
     .filter((link) => !/^[a-z]+:/.test(link));
 
@@ -14,7 +14,7 @@ export const linksOf = (text: string): string[] =>
  *
  * @param page the path of the linking page, relative to the repository and with forward slashes
  */
-export function fileOfLink(page: string, link: string): string {
+export function resolveLinkTarget(page: string, link: string): string {
   const [path = ''] = link.split('#');
   return path === '' ? page : posix.join(posix.dirname(page), path).replace(/\/$/, '');
 }

@@ -2,24 +2,24 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { ruleFaults, ruleTable } from './rule-table.js';
-import { readRules, rulesOf, threatsOf } from './rules.js';
-import type { Rule } from './rules.js';
-import { testTitles } from './titles.js';
+import { findRuleProblems, renderRuleTable } from './rule-table.js';
+import { readRules, parseRules, parseThreats } from './rules.js';
+import type { ContractRule } from './rules.js';
+import { readTestTitles } from './titles.js';
 
 // IDs are computed and far above the real ones, because the citation check also scans this file.
 const id = (number: number): string => `D${900 + number}`;
-const rule = (number: number, rest: Partial<Rule> = {}): Rule => ({
+const rule = (number: number, rest: Partial<ContractRule> = {}): ContractRule => ({
   id: id(number),
   name: 'Some',
   section: '1. Some',
-  keptBy: [],
+  coveredBy: [],
   ...rest,
 });
 
 describe('this repository', () => {
   it('has a test for every rule, and a rule for every ID in a test title', { timeout: 60_000 }, () => {
-    expect(ruleFaults(readRules('.'), testTitles('.'))).toEqual([]);
+    expect(findRuleProblems(readRules('.'), readTestTitles('.'))).toEqual([]);
   });
 
   it('still has all known rules', () => {
@@ -50,16 +50,18 @@ it('parses rules with their headings, covering rules and Untestable reasons', ()
     '## 2. Second',
     `- **${id(3)} Open.** Text. _Untestable: needs two moons._`,
   ].join('\n');
-  expect(rulesOf(page)).toEqual([
+  expect(parseRules(page)).toEqual([
     rule(1, { name: 'One line', section: '1. First' }),
-    rule(2, { name: 'Kept, by: two', section: '1. First: Part', keptBy: [id(1), id(3)] }),
+    rule(2, { name: 'Kept, by: two', section: '1. First: Part', coveredBy: [id(1), id(3)] }),
     rule(3, { name: 'Open', section: '2. Second', untestable: 'needs two moons' }),
   ]);
 });
 
 it('parses threats from table rows', () => {
   expect(
-    threatsOf('| #  | Threat |\n| -- | --- |\n| 5  | A way in | closed | [x](y) |').map(({ name }) => name),
+    parseThreats('| #  | Threat |\n| -- | --- |\n| 5  | A way in | closed | [x](y) |').map(
+      ({ name }) => name,
+    ),
   ).toEqual(['A way in']);
 });
 
@@ -79,7 +81,7 @@ it('lists test titles with their describe blocks, and ignores skipped tests', as
       it(\`five of \${1 + 1} cases\`, () => {});
       item('no test', () => {});`,
     );
-    expect([...testTitles(folder)]).toEqual([
+    expect([...readTestTitles(folder)]).toEqual([
       'a.test.ts > outer > one',
       'a.test.ts > outer > two %s',
       'a.test.ts > outer > three',
@@ -97,7 +99,7 @@ it('rejects unknown IDs, duplicate or untested rules, and empty reasons', () => 
     rule(2),
     rule(3, { untestable: ' ' }),
     rule(4, { untestable: 'needs a machine with two clocks' }),
-    rule(5, { keptBy: [id(1), id(6)] }),
+    rule(5, { coveredBy: [id(1), id(6)] }),
     rule(1),
   ];
   const titles = new Set([
@@ -105,7 +107,7 @@ it('rejects unknown IDs, duplicate or untested rules, and empty reasons', () => 
     `a.test.ts > holds too [${id(4)}] [F1]`,
     `a.test.ts > [${id(7)}] around > holds`,
   ]);
-  expect(ruleFaults(rules, titles)).toEqual([
+  expect(findRuleProblems(rules, titles)).toEqual([
     `a.test.ts > [${id(7)}] around > holds: there is no rule ${id(7)}`,
     `${id(1)}: is defined twice`,
     `${id(2)}: no test title contains this ID; add a test or mark the rule Untestable`,
@@ -113,16 +115,16 @@ it('rejects unknown IDs, duplicate or untested rules, and empty reasons', () => 
     `${id(4)}: is marked Untestable but has a test`,
     `${id(5)}: there is no rule ${id(6)}`,
   ]);
-  expect(() => ruleTable(rules, titles)).toThrow(/D902: no test title contains this ID/);
+  expect(() => renderRuleTable(rules, titles)).toThrow(/D902: no test title contains this ID/);
 });
 
 it('renders the tests and servers of each rule, and marks rules without tests', () => {
-  const text = ruleTable(
+  const text = renderRuleTable(
     [
       rule(1, { name: 'On servers' }),
       rule(2, { name: 'Without' }),
       rule(3, { name: 'Open', untestable: 'needs two moons' }),
-      rule(4, { name: 'Kept', keptBy: [id(1)], section: '2. Others' }),
+      rule(4, { name: 'Kept', coveredBy: [id(1)], section: '2. Others' }),
     ],
     new Set([`test/e2e/x.test.ts > does | it [${id(1)}] [F2]`, `api/x.test.ts > [${id(2)}] it > does [x]`]),
   );

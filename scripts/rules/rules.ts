@@ -5,45 +5,45 @@ import { join } from 'node:path';
 const CONTRACTS = 'docs/dev/contracts';
 export const THREAT_MODEL_PAGE = 'docs/dev/threat-model.md';
 
-export interface Rule {
+export interface ContractRule {
   /** For example `S3.4`. IDs are never reused. */
   id: string;
   name: string;
   /** The headings above the rule, outermost first. */
   section: string;
   /** Other rules whose tests cover this rule. */
-  keptBy: readonly string[];
+  coveredBy: readonly string[];
   /** Why the rule cannot be tested. If absent, the rule needs a test. */
   untestable?: string;
 }
 
 /** Reads all rules in page order. */
-export function readRules(root: string): Rule[] {
+export function readRules(root: string): ContractRule[] {
   const read = (path: string): string => readFileSync(join(root, path), 'utf8');
-  const readContract = (system: string): Rule[] =>
+  const readContract = (system: string): ContractRule[] =>
     readdirSync(join(root, CONTRACTS, system))
       .filter((name) => name.endsWith('.md'))
       .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
-      .flatMap((name) => rulesOf(read(join(CONTRACTS, system, name))));
+      .flatMap((name) => parseRules(read(join(CONTRACTS, system, name))));
   return [
     ...readContract('plans'),
-    ...threatsOf(read(THREAT_MODEL_PAGE)),
-    ...under('Task flows', readContract('task-flow')),
-    ...under('Terraform', readContract('terraform')),
-    ...under('Placement', readContract('placement')),
-    ...under('Migration', readContract('hub-migration')),
+    ...parseThreats(read(THREAT_MODEL_PAGE)),
+    ...prefixSections('Task flows', readContract('task-flow')),
+    ...prefixSections('Terraform', readContract('terraform')),
+    ...prefixSections('Placement', readContract('placement')),
+    ...prefixSections('Migration', readContract('hub-migration')),
   ];
 }
 
-const under = (system: string, rules: readonly Rule[]): Rule[] =>
+const prefixSections = (system: string, rules: readonly ContractRule[]): ContractRule[] =>
   rules.map((rule) => ({ ...rule, section: `${system}: ${rule.section}` }));
 
 /**
  * Parses rules of the form `- **S3.4 Name.** Text`. The text may end with the rules that cover this one (`→ S1.2,
  * S4.8`) or the reason that it has no test (`_Untestable: reason._`).
  */
-export function rulesOf(page: string): Rule[] {
-  const rules: Rule[] = [];
+export function parseRules(page: string): ContractRule[] {
+  const rules: ContractRule[] = [];
   const headings: string[] = [];
   for (const block of page.split(/\n(?=#|- |\n)/)) {
     const heading = /^(##+) (.+)$/m.exec(block);
@@ -59,7 +59,7 @@ export function rulesOf(page: string): Rule[] {
       id,
       name,
       section: headings.join(': '),
-      keptBy: idsIn(text.split('→')[1] ?? ''),
+      coveredBy: findRuleIds(text.split('→')[1] ?? ''),
       ...(untestable !== undefined && { untestable }),
     });
   }
@@ -67,17 +67,18 @@ export function rulesOf(page: string): Rule[] {
 }
 
 /** Parses the table rows of the threat model: `| 5 | threat | mitigation | tests |`. */
-export function threatsOf(page: string): Rule[] {
+export function parseThreats(page: string): ContractRule[] {
   return [...page.matchAll(/^\| (\d+) +\| ([^|]+?) +\|/gm)].map(([, number = '', name = '']) => ({
     id: `SEC${number}`,
     name,
     section: 'Security',
-    keptBy: [],
+    coveredBy: [],
   }));
 }
 
-export const idsIn = (text: string): string[] => text.match(/\b(?:[FMSTP]\d+\.\d+|SEC\d+|[PED]\d+)\b/g) ?? [];
+export const findRuleIds = (text: string): string[] =>
+  text.match(/\b(?:[FMSTP]\d+\.\d+|SEC\d+|[PED]\d+)\b/g) ?? [];
 
 /** Returns the rule IDs that a test title contains in square brackets. */
-export const idsOfTitle = (title: string): string[] =>
+export const findRuleIdsInTitle = (title: string): string[] =>
   [...title.matchAll(/\[([FMSTP]\d+\.\d+|SEC\d+|[PED]\d+)\]/g)].map(([, id = '']) => id);

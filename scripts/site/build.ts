@@ -3,12 +3,12 @@ import { createRequire } from 'node:module';
 import { join, posix, relative, resolve } from 'node:path';
 import Eleventy from '@11ty/eleventy';
 import type { UserConfig } from '@11ty/eleventy';
-import { faultsOf } from './check.js';
-import { INDEX_PAGE, readIndex, unlisted } from './reader-index.js';
-import { amendMarkdown } from './markdown.js';
-import { findPlaces, pagesBelow, titleOf } from './places.js';
-import type { Place, Places } from './places.js';
-import { readSearchOptions, searchIndex, sectionsOf } from './search-index.js';
+import { findBrokenSiteLinks } from './check.js';
+import { INDEX_PAGE, parseManualIndex, findUnlistedPages } from './reader-index.js';
+import { configureMarkdown } from './markdown.js';
+import { findSiteEntries, listMarkdownPages, readPageTitle } from './places.js';
+import type { SiteEntry, SiteEntries } from './places.js';
+import { readSearchOptions, buildSearchIndex, splitIntoSections } from './search-index.js';
 
 const THEME = 'scripts/site/theme';
 const THEME_FILES = ['style.css', 'search-options.js', 'search.js', 'diagrams.js'];
@@ -26,10 +26,10 @@ export async function buildSite(to: string): Promise<{ pages: number; sections: 
     throw new Error(
       `${to} is not empty and does not contain a built site; choose another folder or remove it`,
     );
-  const places = findPlaces('.');
+  const places = findSiteEntries('.');
   const index = readFileSync(INDEX_PAGE, 'utf8');
-  const lost = unlisted(index, pagesBelow('.', 'docs'));
-  if (lost.length > 0) throw new Error(`${INDEX_PAGE} does not list ${lost.join(', ')}`);
+  const missing = findUnlistedPages(index, listMarkdownPages('.', 'docs'));
+  if (missing.length > 0) throw new Error(`${INDEX_PAGE} does not list ${missing.join(', ')}`);
   rmSync(to, { recursive: true, force: true });
   mkdirSync(to, { recursive: true });
   // Marks the folder as a site, so that the next build may replace it. The content is written last.
@@ -42,31 +42,31 @@ export async function buildSite(to: string): Promise<{ pages: number; sections: 
   await eleventy.write();
 
   const files = new Map(
-    filesBelow(to).map((path) => [
+    listFiles(to).map((path) => [
       path,
       path.endsWith('.html') ? readFileSync(join(to, path), 'utf8') : undefined,
     ]),
   );
-  const faults = faultsOf(files);
-  if (faults.length > 0) throw new Error(`broken links:\n  ${faults.join('\n  ')}`);
+  const brokenLinks = findBrokenSiteLinks(files);
+  if (brokenLinks.length > 0) throw new Error(`broken links:\n  ${brokenLinks.join('\n  ')}`);
   const pages = [...new Set([...places.values()].filter(({ kind }) => kind === 'page'))];
   const outputs = [...new Set(pages.map(({ output }) => output))];
-  const sections = outputs.flatMap((output) => sectionsOf(output, files.get(output) ?? ''));
+  const sections = outputs.flatMap((output) => splitIntoSections(output, files.get(output) ?? ''));
   const options = readSearchOptions(join(THEME, 'search-options.js'));
-  writeFileSync(join(to, INDEX_SCRIPT), searchIndex(sections, options));
+  writeFileSync(join(to, INDEX_SCRIPT), buildSearchIndex(sections, options));
   return { pages: outputs.length, sections: sections.length };
 }
 
-function configure(config: UserConfig, places: Places, index: string): void {
+function configure(config: UserConfig, places: SiteEntries, index: string): void {
   const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
   config.setUseGitIgnore(false);
   config.setTemplateFormats(['md', 'njk']);
   config.addGlobalData('version', version);
-  config.addGlobalData('groups', groupsOf(places, index));
+  config.addGlobalData('groups', buildNavigation(places, index));
   config.addFilter('sections', (html) =>
     [...html.matchAll(/<h2 id="([^"]*)"[^>]*>([^]*?)<\/h2>/g)].map(([, id, title]) => ({ id, title })),
   );
-  config.amendLibrary('md', (library) => amendMarkdown(library, places));
+  config.amendLibrary('md', (library) => configureMarkdown(library, places));
   for (const name of THEME_FILES) config.addPassthroughCopy({ [join(THEME, name)]: name });
   config.addPassthroughCopy({
     [packageFile('minisearch', 'dist/umd/index.js')]: 'minisearch.js',
@@ -76,10 +76,10 @@ function configure(config: UserConfig, places: Places, index: string): void {
   // files.
   const inOrder = [...places].sort(([a], [b]) => Number(b.endsWith('.md')) - Number(a.endsWith('.md')));
   const byOutput = new Map(inOrder.map(([, place]) => [place.output, place]));
-  for (const place of byOutput.values()) addPlace(config, place);
+  for (const place of byOutput.values()) addSiteEntry(config, place);
 }
 
-function addPlace(config: UserConfig, place: Place): void {
+function addSiteEntry(config: UserConfig, place: SiteEntry): void {
   const { kind, source, output } = place;
   if (kind === 'picture') {
     config.addPassthroughCopy({ [source]: output });
@@ -92,7 +92,7 @@ function addPlace(config: UserConfig, place: Place): void {
     templateEngineOverride: 'md',
     permalink: output,
     dynamicPermalink: false,
-    title: titleOf(place.text),
+    title: readPageTitle(place.text),
     language: source.startsWith('docs/zh/') ? 'zh' : 'en',
     hasDiagrams: place.text.includes('```mermaid'),
     root: '../'.repeat(depth) || './',
@@ -101,8 +101,8 @@ function addPlace(config: UserConfig, place: Place): void {
   });
 }
 
-function groupsOf(places: Places, index: string): { title: string; entries: object[] }[] {
-  return readIndex(index).map(({ title, entries }) => ({
+function buildNavigation(places: SiteEntries, index: string): { title: string; entries: object[] }[] {
+  return parseManualIndex(index).map(({ title, entries }) => ({
     title,
     entries: entries.map(({ label, source }) => ({ label, output: places.get(source)?.output })),
   }));
@@ -114,7 +114,7 @@ function packageFile(name: string, path: string): string {
   return relative('.', join(folder, path));
 }
 
-function filesBelow(folder: string): string[] {
+function listFiles(folder: string): string[] {
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((name) => statSync(join(folder, name)).isFile())
     .map((name) => posix.normalize(name.replaceAll('\\', '/')));

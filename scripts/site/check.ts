@@ -5,11 +5,11 @@ import { posix } from 'node:path';
 export type SiteFiles = ReadonlyMap<string, string | undefined>;
 
 /** Lists broken links, broken anchors and resources loaded from other origins, as `<page>: <address>`. */
-export function faultsOf(files: SiteFiles): string[] {
+export function findBrokenSiteLinks(files: SiteFiles): string[] {
   const anchors = new Map([...files].map(([path, html]) => [path, anchorsIn(html ?? '')]));
   return [...files].flatMap(([path, html]) =>
     addressesIn(html ?? '')
-      .filter(({ attribute, address }) => !isThere({ path, attribute, address }, anchors))
+      .filter(({ attribute, address }) => !isValidAddress({ path, attribute, address }, anchors))
       .map(({ address }) => `${path}: ${address}`),
   );
 }
@@ -30,7 +30,7 @@ function addressesIn(html: string): Address[] {
   );
 }
 
-function isThere(
+function isValidAddress(
   { path, attribute, address }: Address & { path: string },
   anchors: ReadonlyMap<string, ReadonlySet<string>>,
 ): boolean {

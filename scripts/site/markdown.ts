@@ -2,22 +2,22 @@
 import { posix } from 'node:path';
 import type { Markdown, MarkdownState, Token } from '@11ty/eleventy';
 import { anchorOf } from '../rules/citations.js';
-import { fileOfLink } from '../rules/links.js';
-import type { Places } from './places.js';
+import { resolveLinkTarget } from '../rules/links.js';
+import type { SiteEntries } from './places.js';
 
 interface PageData {
   source: string;
   output: string;
 }
 
-export function amendMarkdown(library: Markdown, places: Places): void {
+export function configureMarkdown(library: Markdown, places: SiteEntries): void {
   library.core.ruler.push('drover', (state: MarkdownState) => {
     const page = state.env as unknown as PageData;
     const used = new Map<string, number>();
     state.tokens.forEach((token, at) => {
       if (token.type === 'heading_open')
         token.attrSet('id', nextAnchor(anchorOf(state.tokens[at + 1]?.content ?? ''), used));
-      for (const child of token.children ?? []) lead(child, page, places);
+      for (const child of token.children ?? []) rewriteLink(child, page, places);
     });
   });
   const { rules } = library.renderer;
@@ -39,10 +39,10 @@ function nextAnchor(anchor: string, used: Map<string, number>): string {
   return times === 0 ? anchor : `${anchor}-${times}`;
 }
 
-function lead(token: Token, page: PageData, places: Places): void {
+function rewriteLink(token: Token, page: PageData, places: SiteEntries): void {
   const name = token.type === 'link_open' ? 'href' : token.type === 'image' ? 'src' : undefined;
   const link = name === undefined ? null : token.attrGet(name);
-  if (name !== undefined && link !== null) token.attrSet(name, siteLink(page, decodeURI(link), places));
+  if (name !== undefined && link !== null) token.attrSet(name, toSiteLink(page, decodeURI(link), places));
 }
 
 /**
@@ -50,10 +50,10 @@ function lead(token: Token, page: PageData, places: Places): void {
  *
  * @throws Error if the target is not part of the site
  */
-export function siteLink(page: PageData, link: string, places: Places): string {
+export function toSiteLink(page: PageData, link: string, places: SiteEntries): string {
   if (/^([a-z]+:|#)/.test(link)) return link;
   const anchor = link.includes('#') ? link.slice(link.indexOf('#')) : '';
-  const place = places.get(fileOfLink(page.source, link));
+  const place = places.get(resolveLinkTarget(page.source, link));
   if (place === undefined) throw new Error(`${page.source}: ${link} is not part of the site`);
   return `${posix.relative(posix.dirname(page.output), place.output)}${anchor}`;
 }

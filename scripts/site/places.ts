@@ -4,9 +4,9 @@
  */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
-import { fileOfLink, linksOf } from '../rules/links.js';
+import { resolveLinkTarget, findLocalLinks } from '../rules/links.js';
 
-export type Place =
+export type SiteEntry =
   | {
       /** A `page` is a Markdown file. A `listing` displays another file or a folder. */
       kind: 'page' | 'listing';
@@ -20,11 +20,11 @@ export type Place =
   | { kind: 'picture'; source: string; output: string };
 
 /** All entries, keyed by repository path. */
-export type Places = ReadonlyMap<string, Place>;
+export type SiteEntries = ReadonlyMap<string, SiteEntry>;
 
 /** The pages outside `docs/` that are always included. */
-const BEGINNINGS = ['README.md', 'CHANGELOG.md'];
-const PICTURES = /\.(png|svg)$/;
+const ROOT_PAGES = ['README.md', 'CHANGELOG.md'];
+const IMAGES = /\.(png|svg)$/;
 
 /**
  * Finds the manual's pages and everything that they link to.
@@ -32,17 +32,17 @@ const PICTURES = /\.(png|svg)$/;
  * @param root the repository root
  * @throws Error listing every link to a missing file
  */
-export function findPlaces(root: string): Places {
-  const places = new Map<string, Place>();
+export function findSiteEntries(root: string): SiteEntries {
+  const places = new Map<string, SiteEntry>();
   const missing: string[] = [];
-  const queue = [...BEGINNINGS, ...pagesBelow(root, 'docs')];
+  const queue = [...ROOT_PAGES, ...listMarkdownPages(root, 'docs')];
   for (let path = queue.shift(); path !== undefined; path = queue.shift()) {
     if (places.has(path)) continue;
-    const place = placeOf(root, path);
+    const place = readEntry(root, path);
     places.set(path, place);
     if (place.kind === 'picture') continue;
-    for (const link of linksOf(place.text)) {
-      const target = fileOfLink(place.source, link);
+    for (const link of findLocalLinks(place.text)) {
+      const target = resolveLinkTarget(place.source, link);
       if (existsSync(posix.join(root, target))) queue.push(target);
       else missing.push(`${place.source}: ${link}`);
     }
@@ -52,24 +52,24 @@ export function findPlaces(root: string): Places {
 }
 
 /** Lists the Markdown files under a folder, recursively and relative to the root. */
-export function pagesBelow(root: string, folder: string): string[] {
+export function listMarkdownPages(root: string, folder: string): string[] {
   return readdirSync(posix.join(root, folder), { recursive: true, encoding: 'utf8' })
     .map((name) => posix.join(folder, name.replaceAll('\\', '/')))
     .filter((path) => path.endsWith('.md'))
     .sort();
 }
 
-function placeOf(root: string, path: string): Place {
-  if (PICTURES.test(path)) return { kind: 'picture', source: path, output: path };
+function readEntry(root: string, path: string): SiteEntry {
+  if (IMAGES.test(path)) return { kind: 'picture', source: path, output: path };
   const file = posix.join(root, path);
-  if (statSync(file).isDirectory()) return folderPlace(root, path);
+  if (statSync(file).isDirectory()) return readFolderEntry(root, path);
   const text = readFileSync(file, 'utf8');
   if (path.endsWith('.md')) return { kind: 'page', source: path, output: outputOf(path), text };
   return { kind: 'listing', source: path, output: `${path}.html`, text: fileText(path, text) };
 }
 
 /** Renders a folder as its README, if it has one, followed by a list of its files. */
-function folderPlace(root: string, path: string): Place {
+function readFolderEntry(root: string, path: string): SiteEntry {
   const source = posix.join(path, 'README.md');
   const entries = readdirSync(posix.join(root, path)).sort();
   const list = entries
@@ -93,5 +93,5 @@ const outputOf = (source: string): string =>
   source.replace(/(^|\/)README\.md$/, '$1index.md').replace(/\.md$/, '.html');
 
 /** Returns the first heading as plain text. */
-export const titleOf = (text: string): string =>
+export const readPageTitle = (text: string): string =>
   (/^# (.+)$/m.exec(text)?.[1] ?? '').replaceAll(/[`*]|\]\([^)]*\)|\[/g, '').trim();

@@ -1,25 +1,25 @@
 /** Parses the manual's index, `docs/README.md`, which also defines the site's navigation. */
-import { fileOfLink, linksOf } from '../rules/links.js';
+import { resolveLinkTarget, findLocalLinks } from '../rules/links.js';
 
 export const INDEX_PAGE = 'docs/README.md';
 
 /** A section of the index. */
-export interface ReaderGroup {
+export interface IndexGroup {
   title: string;
   entries: { label: string; source: string }[];
 }
 
-const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
-export function readIndex(text: string): ReaderGroup[] {
+export function parseManualIndex(text: string): IndexGroup[] {
   return text
     .split(/^## /m)
     .slice(1)
     .map((part) => ({
       title: part.split('\n', 1)[0] ?? '',
       entries: [...part.matchAll(/\[([^\]]+)\]\(([^)\s]+)\)/g)].map(([, label = '', link = '']) => ({
-        label: capital(label.replaceAll('`', '')),
-        source: fileOfLink(INDEX_PAGE, link),
+        label: capitalize(label.replaceAll('`', '')),
+        source: resolveLinkTarget(INDEX_PAGE, link),
       })),
     }));
 }
@@ -29,8 +29,8 @@ export function readIndex(text: string): ReaderGroup[] {
  *
  * @param pages all pages of the manual
  */
-export function unlisted(text: string, pages: readonly string[]): string[] {
-  const listed = linksOf(text).map((link) => fileOfLink(INDEX_PAGE, link));
+export function findUnlistedPages(text: string, pages: readonly string[]): string[] {
+  const listed = findLocalLinks(text).map((link) => resolveLinkTarget(INDEX_PAGE, link));
   return pages.filter(
     (page) => page !== INDEX_PAGE && !listed.some((path) => path === page || page.startsWith(`${path}/`)),
   );

@@ -5,7 +5,7 @@ import MiniSearch from 'minisearch';
 import type { Options } from 'minisearch';
 
 /** The part of a page from one heading to the next. */
-export interface Section {
+export interface SearchSection {
   /** The path in the site, including the anchor. */
   id: string;
   /** The page's title. */
@@ -14,7 +14,7 @@ export interface Section {
   text: string;
 }
 
-export function sectionsOf(path: string, html: string): Section[] {
+export function splitIntoSections(path: string, html: string): SearchSection[] {
   const [, main = ''] = /<main[^>]*>([^]*)<\/main>/.exec(html) ?? [];
   const parts = main.split(/(?=<h[1-6] id=")/);
   const title = textOf(/<h1[^>]*>([^]*?)<\/h1>/.exec(main)?.[1] ?? '');
@@ -44,16 +44,19 @@ const textOf = (html: string): string =>
  *
  * @param file the theme's `search-options.js`
  */
-export function readSearchOptions(file: string): Options<Section> {
-  const context: { droverSearch?: Options<Section> } = {};
+export function readSearchOptions(file: string): Options<SearchSection> {
+  const context: { droverSearch?: Options<SearchSection> } = {};
   runInNewContext(readFileSync(file, 'utf8'), context);
   if (context.droverSearch === undefined) throw new Error(`${file} does not set droverSearch`);
   return context.droverSearch;
 }
 
 /** Serializes the index as a script, because a page opened from disk cannot fetch JSON. */
-export function searchIndex(sections: readonly Section[], options: Options<Section>): string {
-  const index = new MiniSearch<Section>(options);
+export function buildSearchIndex(
+  sections: readonly SearchSection[],
+  options: Options<SearchSection>,
+): string {
+  const index = new MiniSearch<SearchSection>(options);
   index.addAll(sections);
   return `globalThis.droverIndex = ${JSON.stringify(index)};\n`;
 }

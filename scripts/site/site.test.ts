@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import MiniSearch from 'minisearch';
 import { describe, expect, it } from 'vitest';
-import { faultsOf } from './check.js';
-import { siteLink } from './markdown.js';
-import { findPlaces, pagesBelow, titleOf } from './places.js';
-import type { Places } from './places.js';
-import { INDEX_PAGE, readIndex, unlisted } from './reader-index.js';
-import { readSearchOptions, searchIndex, sectionsOf } from './search-index.js';
-import type { Section } from './search-index.js';
+import { findBrokenSiteLinks } from './check.js';
+import { toSiteLink } from './markdown.js';
+import { findSiteEntries, listMarkdownPages, readPageTitle } from './places.js';
+import type { SiteEntries } from './places.js';
+import { INDEX_PAGE, parseManualIndex, findUnlistedPages } from './reader-index.js';
+import { readSearchOptions, buildSearchIndex, splitIntoSections } from './search-index.js';
+import type { SearchSection } from './search-index.js';
 
 const page = (main: string, head = ''): string =>
   `<html><head>${head}</head><main id="content">${main}</main></html>`;
@@ -16,8 +16,8 @@ describe('the index of the manual', () => {
   const text = readFileSync(INDEX_PAGE, 'utf8');
 
   it('lists every page, grouped by task', () => {
-    expect(unlisted(text, pagesBelow('.', 'docs'))).toEqual([]);
-    expect(readIndex(text).map(({ title }) => title)).toEqual([
+    expect(findUnlistedPages(text, listMarkdownPages('.', 'docs'))).toEqual([]);
+    expect(parseManualIndex(text).map(({ title }) => title)).toEqual([
       'Get started',
       'DR plans',
       'Install and operate',
@@ -35,12 +35,12 @@ describe('the index of the manual', () => {
   it('reports a page that is not listed', () => {
     const at = (name: string): string => `docs/${name}`;
     const pages = ['a.md', 'b.md', 'adr/1.md'].map(at);
-    expect(unlisted('# Index\n\n[a](a.md)\n[all](adr)\n', pages)).toEqual([at('b.md')]);
+    expect(findUnlistedPages('# Index\n\n[a](a.md)\n[all](adr)\n', pages)).toEqual([at('b.md')]);
   });
 });
 
 describe('site entries', () => {
-  const places = findPlaces('.');
+  const places = findSiteEntries('.');
 
   it('include pages, the files they link to, and the contents of linked folders', () => {
     expect(places.get('README.md')).toMatchObject({ kind: 'page', output: 'index.html' });
@@ -50,18 +50,20 @@ describe('site entries', () => {
     expect(places.get('examples/minimal/plan.yaml')).toMatchObject({ kind: 'listing' });
     const text = JSON.stringify(places.get('docs/dev/adr'));
     expect(text).toContain('0001-child-workflow-per-stage.md');
-    expect(titleOf('<!-- a -->\n\n# What `drover` [does](x.md)\n')).toBe('What drover does');
+    expect(readPageTitle('<!-- a -->\n\n# What `drover` [does](x.md)\n')).toBe('What drover does');
   });
 
   it('are linked with relative paths that keep their anchors', () => {
     const at = { source: 'docs/zh/README.md', output: 'docs/zh/index.html' };
-    expect(siteLink(at, '../start/cli.md#output-and-exit-codes', places)).toBe(
+    expect(toSiteLink(at, '../start/cli.md#output-and-exit-codes', places)).toBe(
       '../start/cli.html#output-and-exit-codes',
     );
-    expect(siteLink(at, '../../README.md', places)).toBe('../../index.html');
-    expect(siteLink(at, '#here', places)).toBe('#here');
-    expect(siteLink(at, 'https://temporal.io', places)).toBe('https://temporal.io');
-    expect(() => siteLink(at, '../gone.md', new Map() as Places)).toThrow('docs/zh/README.md: ../gone.md');
+    expect(toSiteLink(at, '../../README.md', places)).toBe('../../index.html');
+    expect(toSiteLink(at, '#here', places)).toBe('#here');
+    expect(toSiteLink(at, 'https://temporal.io', places)).toBe('https://temporal.io');
+    expect(() => toSiteLink(at, '../gone.md', new Map() as SiteEntries)).toThrow(
+      'docs/zh/README.md: ../gone.md',
+    );
   });
 });
 
@@ -82,7 +84,7 @@ describe('link check', () => {
         page('<img src="https://elsewhere/p.png"><a href="/index.html">e</a><a href="javascript:f()">g</a>'),
       ],
     ]);
-    expect(faultsOf(files)).toEqual([
+    expect(findBrokenSiteLinks(files)).toEqual([
       'docs/a.html: #gone',
       'docs/a.html: b.html',
       'bad.html: https://elsewhere/p.png',
@@ -98,7 +100,7 @@ describe('search', () => {
       '<h2 id="names">DROVER_MAX_WAITS</h2><table><tr><td>one</td><td>two</td></tr></table>' +
       '<h2 id="zh">撤销</h2><p>撤销按相反的顺序进行。</p>',
   );
-  const sections = sectionsOf('docs/a.html', html);
+  const sections = splitIntoSections('docs/a.html', html);
 
   it('splits a page at its headings', () => {
     expect(sections.map(({ id, heading, text }) => [id, heading, text])).toEqual([
@@ -111,8 +113,8 @@ describe('search', () => {
 
   it('finds words, prefixes, names with underscores, and Chinese', () => {
     const options = readSearchOptions('scripts/site/theme/search-options.js');
-    const script = searchIndex(sections, options);
-    const index = MiniSearch.loadJSON<Section>(
+    const script = buildSearchIndex(sections, options);
+    const index = MiniSearch.loadJSON<SearchSection>(
       script.slice(script.indexOf('{'), script.lastIndexOf('}') + 1),
       options,
     );

@@ -48,9 +48,9 @@ test.each([
 
 test.each(['update', 'delete'])(
   '[F6.8] permission to %s alone is not enough to abandon an object',
-  async (right) => {
+  async (permission) => {
     const object = { metadata, spec: { type: 'delete', targetKind: 'OBCluster', targetResName: 'db' } };
-    const rules = flowRules(oceanbase, (_who, { verb }) => Promise.resolve(verb === right));
+    const rules = flowRules(oceanbase, (_who, { verb }) => Promise.resolve(verb === permission));
     expect(
       await rules('/validate', {
         uid: '',

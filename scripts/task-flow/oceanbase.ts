@@ -5,7 +5,7 @@ import type { FaultOptions } from '../../local/oceanbase/faults.js';
 import { OBCluster } from '../../components/task-flow/oceanbase/kinds/cluster.js';
 import { OBTenant, OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/tenant.js';
 import { eventually } from './eventually.js';
-import type { Space } from './space.js';
+import type { OperatorTestNamespace } from './space.js';
 
 export const PASSWORD = 'a-password-that-is-shown-nowhere';
 
@@ -43,12 +43,12 @@ export const tenantSpec = (name: string, obcluster: string, more: object = {}): 
 });
 
 export async function createCluster(
-  space: Space,
+  testNamespace: OperatorTestNamespace,
   name: string,
   { replicas = [1], mode = '' } = {},
 ): Promise<void> {
-  await space.create(Secret, 'root', { stringData: { password: PASSWORD } });
-  await space.create(OBCluster, name, {
+  await testNamespace.create(Secret, 'root', { stringData: { password: PASSWORD } });
+  await testNamespace.create(OBCluster, name, {
     metadata: { annotations: mode === '' ? {} : { [`${OBCluster.group}/mode`]: mode } },
     spec: clusterSpec(name, replicas),
   });
@@ -58,16 +58,16 @@ export async function createCluster(
  * Creates a primary `<name>p` in cluster `east` and its standby `<name>s` in `west`, and waits until both are ready.
  * @returns the spec for their switchover
  */
-export async function createPair(
-  space: Space,
+export async function createTenantPair(
+  testNamespace: OperatorTestNamespace,
   name: string,
 ): Promise<{ primaryTenant: string; standbyTenant: string }> {
   const [primaryTenant, standbyTenant] = [`${name}p`, `${name}s`];
-  await space.create(OBTenant, primaryTenant, { spec: tenantSpec(primaryTenant, 'east') });
-  await space.create(OBTenant, standbyTenant, {
+  await testNamespace.create(OBTenant, primaryTenant, { spec: tenantSpec(primaryTenant, 'east') });
+  await testNamespace.create(OBTenant, standbyTenant, {
     spec: tenantSpec(standbyTenant, 'west', { tenantRole: 'STANDBY', source: { tenant: primaryTenant } }),
   });
-  await space.ready(OBTenant, standbyTenant);
+  await testNamespace.ready(OBTenant, standbyTenant);
   return { primaryTenant, standbyTenant };
 }
 
@@ -75,34 +75,43 @@ export async function createPair(
  * Waits for an operation to finish.
  * @returns the statuses that it went through
  */
-export async function ended(space: Space, name: string): Promise<string[]> {
-  await space.until(
+export async function waitForOperation(
+  testNamespace: OperatorTestNamespace,
+  name: string,
+): Promise<string[]> {
+  await testNamespace.until(
     OBTenantOperation,
     name,
     ({ status }) => status?.status === 'SUCCESSFUL' || status?.status === 'FAILED',
   );
-  return space.trace(OBTenantOperation, name);
+  return testNamespace.trace(OBTenantOperation, name);
 }
 
 /** Returns the roles of tenants as the database reports them. */
-export async function rolesOf({ stand, namespace }: Space, tenants: object): Promise<(string | undefined)[]> {
-  const all = (await stand.simulator.clusters(namespace)).flatMap((cluster) =>
+export async function readTenantRoles(
+  { environment, namespace }: OperatorTestNamespace,
+  tenants: object,
+): Promise<(string | undefined)[]> {
+  const all = (await environment.simulator.clusters(namespace)).flatMap((cluster) =>
     Object.values(cluster.tenants),
   );
   return Object.values(tenants).map((name) => all.find((tenant) => tenant.name === name)?.role);
 }
 
 /** Returns the statements that reached a database more than once, whether or not they were rejected. */
-export async function repeatsIn({ stand, namespace }: Space): Promise<string[]> {
-  const lines = (await stand.simulator.log(namespace)).map(
+export async function findRepeatedStatements({
+  environment,
+  namespace,
+}: OperatorTestNamespace): Promise<string[]> {
+  const lines = (await environment.simulator.log(namespace)).map(
     ({ cluster, tenant, statement, args }) => `${cluster} ${tenant} ${statement} ${JSON.stringify(args)}`,
   );
   return lines.filter((line, index) => lines.indexOf(line) < index);
 }
 
 /** Adds a fault for all clusters in the namespace, or only for the one that `cluster` names. */
-export async function inject(
-  { stand: { simulator }, namespace }: Space,
+export async function injectDatabaseFault(
+  { environment: { simulator }, namespace }: OperatorTestNamespace,
   fault: FaultOptions,
 ): Promise<{ hit(): Promise<unknown>; clear(): Promise<unknown> }> {
   const { id } = await simulator.addFault({

@@ -3,10 +3,10 @@ import type { FlowObject, Resource, ResourceType } from '../../api/task-flow/kin
 import { isAlreadyExists, isRetryable } from '../../kube/error.js';
 import type { ObjectKey } from '../../kube/object.js';
 import { eventually } from './eventually.js';
-import type { Stand } from './stand.js';
+import type { OperatorTestEnvironment } from './stand.js';
 
 /** Retries a request while the API server is down, for example after it was killed. */
-const insist = <T>(work: () => Promise<T>): Promise<T> =>
+const withApiRetry = <T>(work: () => Promise<T>): Promise<T> =>
   eventually('the API server', () =>
     work().then(
       (value) => [value] as const,
@@ -15,30 +15,30 @@ const insist = <T>(work: () => Promise<T>): Promise<T> =>
   ).then(([value]) => value);
 
 /** One namespace in a test environment. */
-export class Space {
-  readonly stand: Stand;
+export class OperatorTestNamespace {
+  readonly environment: OperatorTestEnvironment;
   readonly namespace: string;
 
-  private constructor(stand: Stand, namespace: string) {
-    this.stand = stand;
+  private constructor(environment: OperatorTestEnvironment, namespace: string) {
+    this.environment = environment;
     this.namespace = namespace;
   }
 
   /** Creates the namespace and its default ServiceAccount, so that Pods can be created in it. */
   static async open(
-    stand: Stand,
+    environment: OperatorTestEnvironment,
     { name = `t-${randomBytes(4).toString('hex')}`, labels = {} } = {},
-  ): Promise<Space> {
-    const space = new Space(stand, name);
-    await space.create({ apiVersion: 'v1', kind: 'Namespace', plural: 'namespaces' }, name, {
+  ): Promise<OperatorTestNamespace> {
+    const testNamespace = new OperatorTestNamespace(environment, name);
+    await testNamespace.create({ apiVersion: 'v1', kind: 'Namespace', plural: 'namespaces' }, name, {
       metadata: { labels, namespace: undefined },
     });
-    await space.create(
+    await testNamespace.create(
       { apiVersion: 'v1', kind: 'ServiceAccount', plural: 'serviceaccounts' },
       'default',
       {},
     );
-    return space;
+    return testNamespace;
   }
 
   key({ apiVersion, kind }: ResourceType, name: string): ObjectKey {
@@ -50,8 +50,8 @@ export class Space {
     name: string,
     body: { metadata?: object; [field: string]: unknown },
   ): Promise<void> {
-    await insist(() =>
-      this.stand.kube.create({
+    await withApiRetry(() =>
+      this.environment.kube.create({
         ...body,
         apiVersion,
         kind,
@@ -63,16 +63,17 @@ export class Space {
   }
 
   get<T extends Resource>(type: ResourceType<T>, name: string): Promise<T | undefined> {
-    return insist(() => this.stand.kube.get<T>(this.key(type, name)));
+    return withApiRetry(() => this.environment.kube.get<T>(this.key(type, name)));
   }
 
   async list<T extends Resource>(type: ResourceType<T>): Promise<T[]> {
-    return (await insist(() => this.stand.kube.list<T>(type, { namespace: this.namespace }))).items;
+    return (await withApiRetry(() => this.environment.kube.list<T>(type, { namespace: this.namespace })))
+      .items;
   }
 
   async patch(type: ResourceType, name: string, patch: object): Promise<void> {
-    await insist(() =>
-      this.stand.kube.patch(this.key(type, name), patch, {
+    await withApiRetry(() =>
+      this.environment.kube.patch(this.key(type, name), patch, {
         kind: 'merge',
         subresource: 'status' in patch ? 'status' : undefined,
       }),
@@ -80,35 +81,35 @@ export class Space {
   }
 
   /** Sets or removes an annotation in the operator's API group. */
-  mark(type: ResourceType, name: string, mark: string, value: string | null): Promise<void> {
+  annotate(type: ResourceType, name: string, mark: string, value: string | null): Promise<void> {
     return this.patch(type, name, {
-      metadata: { annotations: { [`${this.stand.operator.rescue.group}/${mark}`]: value } },
+      metadata: { annotations: { [`${this.environment.operator.rescue.group}/${mark}`]: value } },
     });
   }
 
   async remove(type: ResourceType, name: string): Promise<void> {
-    await insist(() => this.stand.kube.delete(this.key(type, name)));
+    await withApiRetry(() => this.environment.kube.delete(this.key(type, name)));
   }
 
   trace({ kind }: ResourceType, name: string): string[] {
-    return this.stand.traces.get(`${kind}/${this.namespace}/${name}`) ?? [];
+    return this.environment.traces.get(`${kind}/${this.namespace}/${name}`) ?? [];
   }
 
   /** Waits until an object satisfies a predicate, at its current resourceVersion or a later one. */
   async until<T extends FlowObject>(
     type: ResourceType<T>,
     name: string,
-    holds: (object: T) => boolean,
+    predicate: (object: T) => boolean,
   ): Promise<T> {
     const since = Number((await this.get(type, name))?.metadata.resourceVersion ?? 0);
-    const seen = () => this.stand.caches.get(type.kind)?.get(this.namespace, name) as T | undefined;
+    const seen = () => this.environment.caches.get(type.kind)?.get(this.namespace, name) as T | undefined;
     return eventually(
       () =>
         `${type.kind} ${this.namespace}/${name}: ${JSON.stringify([this.trace(type, name), seen()?.status?.operationContext, seen()?.status?.conditions])}`,
       () =>
         [seen()].find(
           (object) =>
-            object !== undefined && Number(object.metadata.resourceVersion) >= since && holds(object),
+            object !== undefined && Number(object.metadata.resourceVersion) >= since && predicate(object),
         ),
     );
   }
@@ -127,7 +128,7 @@ export class Space {
    * Waits for a condition with this reason.
    * @returns its message
    */
-  async says(type: ResourceType<FlowObject>, name: string, reason: string): Promise<string> {
+  async waitForReason(type: ResourceType<FlowObject>, name: string, reason: string): Promise<string> {
     const find = ({ status }: FlowObject) => status?.conditions?.find((one) => one.reason === reason);
     return find(await this.until(type, name, (object) => find(object) !== undefined))?.message ?? '';
   }
@@ -149,7 +150,7 @@ export class Space {
       `the Event ${reason}`,
       async () =>
         (
-          await this.stand.kube.list<{ message: string }>(type, {
+          await this.environment.kube.list<{ message: string }>(type, {
             namespace: this.namespace,
             fieldSelector: `reason=${reason}`,
           })
@@ -167,7 +168,7 @@ export class Space {
     target: string,
     { metadata, ...spec }: { metadata?: object; [field: string]: unknown } = {},
   ): Promise<string> {
-    const { rescue } = this.stand.operator;
+    const { rescue } = this.environment.operator;
     const name = `rescue-${randomBytes(4).toString('hex')}`;
     await this.create(rescue, name, {
       metadata,

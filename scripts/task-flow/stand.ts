@@ -3,7 +3,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
-import { annotatedEpoch } from '../../api/core/epoch-annotation.js';
+import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
 import type { FlowObject, Resource } from '../../api/task-flow/kind.js';
 import type { Operator } from '../../api/task-flow/operator.js';
 import cache from '../../examples/cache-operator/operator.js';
@@ -14,19 +14,19 @@ import type { Informer } from '../../kube/informer.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import { down, up } from '../../local/index.js';
 import type { UpOptions, UpResult } from '../../local/index.js';
-import { simulatorAt } from '../../local/oceanbase/client.js';
+import { createSimulatorClient } from '../../local/oceanbase/client.js';
 import type { SimulatorClient } from '../../local/oceanbase/client.js';
 import type { LocalOperator } from '../../local/options.js';
 import { dataPaths } from '../../local/paths.js';
-import { isAlive, readState } from '../../local/state.js';
+import { isRecordedProcessAlive, readState } from '../../local/state.js';
 import type { ProcessName } from '../../local/state.js';
 import { systemNamespace } from '../../local/system-namespace.js';
-import { crdsOf } from '../../components/task-flow/kit/generate/crds.js';
-import { rolesOf } from '../../components/task-flow/kit/generate/roles.js';
+import { buildOperatorCrds } from '../../components/task-flow/kit/generate/crds.js';
+import { buildOperatorRbac } from '../../components/task-flow/kit/generate/roles.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import { eventually } from './eventually.js';
 
-export interface Stand extends Pick<UpResult, 'endpoints' | 'kubeconfig'> {
+export interface OperatorTestEnvironment extends Pick<UpResult, 'endpoints' | 'kubeconfig'> {
   dataDir: string;
   operator: Operator;
   kube: KubeClient;
@@ -39,7 +39,7 @@ export interface Stand extends Pick<UpResult, 'endpoints' | 'kubeconfig'> {
   /** Sends SIGKILL and waits for the processes to exit. */
   kill(...names: ProcessName[]): Promise<void>;
   /** Restarts the processes that have died. */
-  revive(): Promise<unknown>;
+  restartDead(): Promise<unknown>;
   /** Stops the informers, and leaves the processes running. */
   stopWatching(): void;
   close(): Promise<void>;
@@ -47,7 +47,7 @@ export interface Stand extends Pick<UpResult, 'endpoints' | 'kubeconfig'> {
 
 /** The ID of the workflow recorded on an object, or an empty string if there is none. */
 export const workflowIdOf = (object: Resource | undefined): string =>
-  annotatedEpoch(object?.metadata ?? {})?.workflowId ?? '';
+  parseEpochAnnotation(object?.metadata ?? {})?.workflowId ?? '';
 
 /** The example operator, in the form that `up` accepts. */
 export const cacheOperator = (env: Record<string, string> = {}): LocalOperator => ({
@@ -57,11 +57,14 @@ export const cacheOperator = (env: Record<string, string> = {}): LocalOperator =
     args: [join(packageRoot(), 'dist', 'examples', 'cache-operator', 'main.js')],
     env,
   },
-  manifests: [...crdsOf(cache), ...rolesOf(cache, systemNamespace)],
+  manifests: [...buildOperatorCrds(cache), ...buildOperatorRbac(cache, systemNamespace)],
 });
 
 /** Starts a test environment. By default it persists nothing to disk. */
-export async function openStand(operator: Operator, given: Omit<UpOptions, 'progress'>): Promise<Stand> {
+export async function startOperatorTestEnvironment(
+  operator: Operator,
+  given: Omit<UpOptions, 'progress'>,
+): Promise<OperatorTestEnvironment> {
   const options = { ephemeral: true, progress: () => undefined, ...given };
   const { endpoints, kubeconfig } = await up(options).catch(async (error: unknown) => {
     await down(options);
@@ -87,7 +90,8 @@ export async function openStand(operator: Operator, given: Omit<UpOptions, 'prog
   await Promise.all(informers.map((informer) => informer.whenSynced()));
   async function pidOf(name: ProcessName): Promise<number> {
     const record = (await state())?.processes[name];
-    if (record === undefined || !(await isAlive(record))) throw new Error(`${name} is not running`);
+    if (record === undefined || !(await isRecordedProcessAlive(record)))
+      throw new Error(`${name} is not running`);
     return record.pid;
   }
   return {
@@ -99,13 +103,16 @@ export async function openStand(operator: Operator, given: Omit<UpOptions, 'prog
     traces,
     pidOf,
     caches: new Map(informers.map((informer) => [informer.kind, informer])),
-    simulator: simulatorAt((await state())?.ports.oceanbase ?? 0),
+    simulator: createSimulatorClient((await state())?.ports.oceanbase ?? 0),
     async kill(...names) {
       for (const name of names) process.kill(await pidOf(name), 'SIGKILL');
       for (const name of names)
-        await eventually(`${name} to exit`, async () => !(await isAlive((await state())?.processes[name])));
+        await eventually(
+          `${name} to exit`,
+          async () => !(await isRecordedProcessAlive((await state())?.processes[name])),
+        );
     },
-    revive: () => up(options),
+    restartDead: () => up(options),
     stopWatching: () => closing.abort(),
     async close() {
       closing.abort();

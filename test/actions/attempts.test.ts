@@ -18,14 +18,14 @@ import { taskQueues } from '../../workflows/core/contract.js';
 import type { ActionOutcome } from '../../workflows/plan/contract-tasks.js';
 import type { oneAction } from '../support/one-action.js';
 import { connect } from '../support/attempts.js';
-import { ownSealer, sealTask } from '../support/seals.js';
+import { createRandomKeySealer, sealTask } from '../support/seals.js';
 import { servers } from '../support/servers.js';
 import { startWorkers } from '../support/workers.js';
 import type { StartedWorkers } from '../support/workers.js';
 
 const cluster = `attempts-${randomUUID().slice(0, 8)}`;
 const taskQueue = taskQueues(cluster).worker;
-const sealer = ownSealer();
+const sealer = createRandomKeySealer();
 let native: NativeConnection;
 let client: Client;
 let workflowBundle: WorkflowBundle;
@@ -36,12 +36,12 @@ interface Call {
 }
 const calls: Call[] = [];
 /** The status code that the server returns for each call. Null means that it never responds. */
-let answers: (number | null)[] = [];
+let statusCodes: (number | null)[] = [];
 const server = createServer((request, response) => {
   const call: Call = { key: String(request.headers['idempotency-key']), closed: false };
   calls.push(call);
   response.on('close', () => (call.closed = true));
-  const status = answers.length > 1 ? answers.shift() : answers[0];
+  const status = statusCodes.length > 1 ? statusCodes.shift() : statusCodes[0];
   if (status !== null && status !== undefined) response.writeHead(status).end('here');
 });
 let url = '';
@@ -145,11 +145,11 @@ describe('attempts on a real server', () => {
   it('count failures exactly and start a new round after each definite failure [S3.3] [S3.8]', async () => {
     const worker = await startWorker();
     const outcomes = await worker.runUntil(async () => {
-      answers = [503, 503, 500, 200];
+      statusCodes = [503, 503, 500, 200];
       const recovered = await (await start({})).result();
       const seen = rounds();
       calls.length = 0;
-      answers = [503];
+      statusCodes = [503];
       const exhausted = await (await start({}, { retry: { limit: 2 } })).result();
       return { recovered, seen, exhausted };
     });
@@ -167,7 +167,7 @@ describe('attempts on a real server', () => {
 
   it('time out, keep the idempotency key, and report an unknown effect [S3.1] [S3.8]', async () => {
     const worker = await startWorker();
-    answers = [null];
+    statusCodes = [null];
     const outcome = await worker.runUntil(async () =>
       (await start({}, { timeoutMs: 500, retry: { limit: 1 } })).result(),
     );
@@ -182,14 +182,14 @@ describe('attempts on a real server', () => {
 
   it('stop immediately on cancellation and return an outcome [S5.30]', async () => {
     const worker = await startWorker();
-    answers = [null];
+    statusCodes = [null];
     const { outcome, took } = await worker.runUntil(async () => {
       const handle = await start({});
       await poll(() => calls.length === 1);
-      const asked = Date.now();
+      const cancelledAt = Date.now();
       await handle.cancel();
       const result: ActionOutcome = await handle.result();
-      return { outcome: result, took: Date.now() - asked };
+      return { outcome: result, took: Date.now() - cancelledAt };
     });
     expect(outcome).toMatchObject({ phase: 'Failed', reason: 'Cancelled', effect: 'Unknown', round: 0 });
     // Far below the minutes that it would otherwise wait. The benchmark measures the exact latency.
@@ -199,12 +199,12 @@ describe('attempts on a real server', () => {
   });
 
   it('are taken over from a worker that shuts down, with the same key and without being counted [S3.4]', async () => {
-    answers = [null];
+    statusCodes = [null];
     const first = await startWorker({ shutdownGraceTime: 200 });
     const handle = await start({}, { retry: { limit: 0 } });
     await poll(() => calls.length === 1);
     await first.stop();
-    answers = [200];
+    statusCodes = [200];
     const second = await startWorker();
     const outcome = await second.runUntil(() => handle.result());
     expect(outcome).toMatchObject({ phase: 'Succeeded', retryCount: 0, round: 0 });

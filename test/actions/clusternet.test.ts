@@ -5,8 +5,8 @@ import { createLocalizationHandler } from '../../activities/plan/actions/cluster
 import { createSubscriptionHandler } from '../../activities/plan/actions/clusternet/subscription.js';
 import type { LocalizationAction, SubscriptionAction } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import { containing, openBench, startLife } from '../support/attempts.js';
-import type { Bench, Life } from '../support/attempts.js';
+import { containing, openActionTestEnvironment, createActionDriver } from '../support/attempts.js';
+import type { ActionTestEnvironment, ActionDriver } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
 import { configMapManifest, manifestName } from '../support/sites.js';
 
@@ -19,34 +19,34 @@ const localizations = createLocalizationHandler({ finalizerWaitMs: 10_000 });
 const subscriptions = createSubscriptionHandler({ finalizerWaitMs: 10_000 });
 const id = randomUUID().slice(0, 8);
 const siteNamespace = (site: string): string => `site-${site}-${id}`;
-let bench: Bench;
+let testEnv: ActionTestEnvironment;
 
 beforeAll(async () => {
-  bench = await openBench(servers.kubeconfig);
+  testEnv = await openActionTestEnvironment(servers.kubeconfig);
   for (const site of ['a', 'b']) {
     const namespace = siteNamespace(site);
-    await bench.kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
-    await bench.kube.create({
+    await testEnv.kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
+    await testEnv.kube.create({
       apiVersion: CLUSTERS,
       kind: 'ManagedCluster',
       metadata: { name: `site-${site}`, namespace, labels: { test: id, site } },
       spec: { clusterId: randomUUID(), syncMode: 'Dual' },
     });
   }
-  for (const name of ['web', 'shop']) await bench.kube.create(configMapManifest(id, name));
+  for (const name of ['web', 'shop']) await testEnv.kube.create(configMapManifest(id, name));
   await pollUntilEqual(() => clusterReady('a'), 'True');
   await pollUntilEqual(() => clusterReady('b'), 'True');
 });
 
 afterAll(async () => {
-  const { items } = await bench.kube.list<KubeObject>(
+  const { items } = await testEnv.kube.list<KubeObject>(
     { apiVersion: APPS, kind: 'Subscription' },
-    { namespace: bench.namespace },
+    { namespace: testEnv.namespace },
   );
-  for (const { metadata } of items) await bench.kube.delete(subscriptionKey(metadata.name));
+  for (const { metadata } of items) await testEnv.kube.delete(subscriptionKey(metadata.name));
   await pollUntilEqual(async () => (await basesOf('a')).length + (await basesOf('b')).length, 0);
   for (const name of ['web', 'shop']) {
-    await bench.kube.delete({
+    await testEnv.kube.delete({
       apiVersion: APPS,
       kind: 'Manifest',
       namespace: 'clusternet-reserved',
@@ -54,9 +54,9 @@ afterAll(async () => {
     });
   }
   for (const site of ['a', 'b']) {
-    await bench.kube.delete({ apiVersion: 'v1', kind: 'Namespace', name: siteNamespace(site) });
+    await testEnv.kube.delete({ apiVersion: 'v1', kind: 'Namespace', name: siteNamespace(site) });
   }
-  await bench.close();
+  await testEnv.close();
 });
 
 /** Feeds use a namespace unique to this test run, so that concurrent runs do not collide. */
@@ -64,7 +64,7 @@ const feed = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', name, nam
 const subscriptionKey = (name: string) => ({
   apiVersion: APPS,
   kind: 'Subscription',
-  namespace: bench.namespace,
+  namespace: testEnv.namespace,
   name,
 });
 const localizationKey = (name: string, site = 'a') => ({
@@ -75,7 +75,7 @@ const localizationKey = (name: string, site = 'a') => ({
 });
 
 const clusterReady = async (site: string): Promise<string | undefined> => {
-  const cluster = await bench.kube.get<{ status?: { conditions?: { type: string; status: string }[] } }>(
+  const cluster = await testEnv.kube.get<{ status?: { conditions?: { type: string; status: string }[] } }>(
     clusterKey(site),
   );
   return cluster?.status?.conditions?.find(({ type }) => type === 'Ready')?.status;
@@ -88,7 +88,7 @@ const clusterKey = (site: string) => ({
 });
 
 async function annotate(site: string, annotation: string, value: string | null): Promise<void> {
-  await bench.kube.patch(
+  await testEnv.kube.patch(
     clusterKey(site),
     { metadata: { annotations: { [annotation]: value } } },
     { kind: 'merge' },
@@ -96,7 +96,7 @@ async function annotate(site: string, annotation: string, value: string | null):
 }
 
 async function basesOf(site: string): Promise<KubeObject[]> {
-  const list = await bench.kube.list<KubeObject>(
+  const list = await testEnv.kube.list<KubeObject>(
     { apiVersion: APPS, kind: 'Base' },
     { namespace: siteNamespace(site) },
   );
@@ -105,7 +105,7 @@ async function basesOf(site: string): Promise<KubeObject[]> {
 
 /** Returns the objects in a site's Descriptions, by name. */
 async function deployed(site: string): Promise<Record<string, unknown>> {
-  const list = await bench.kube.list<KubeObject & { spec: { raw?: string[] } }>(
+  const list = await testEnv.kube.list<KubeObject & { spec: { raw?: string[] } }>(
     { apiVersion: APPS, kind: 'Description' },
     { namespace: siteNamespace(site) },
   );
@@ -121,25 +121,25 @@ async function deployed(site: string): Promise<Record<string, unknown>> {
 interface Sub extends KubeObject {
   spec: { feeds: unknown[]; subscribers: unknown[] };
 }
-const getSubscription = (name: string) => bench.kube.get<Sub>(subscriptionKey(name));
+const getSubscription = (name: string) => testEnv.kube.get<Sub>(subscriptionKey(name));
 interface Loc extends KubeObject {
   spec: { overridePolicy: string; priority: number; overrides: unknown[] };
 }
-const getLocalization = (name: string, site = 'a') => bench.kube.get<Loc>(localizationKey(name, site));
+const getLocalization = (name: string, site = 'a') => testEnv.kube.get<Loc>(localizationKey(name, site));
 
 const subscription = (
   block: Omit<SubscriptionAction, 'namespace'>,
   more: { waitReady?: boolean; timeoutMs?: number } = {},
-): Life =>
-  startLife(
-    bench,
+): ActionDriver =>
+  createActionDriver(
+    testEnv,
     subscriptions,
     { type: 'Subscription', subscription: block, waitReady: more.waitReady ?? true },
     { timeoutMs: more.timeoutMs ?? 20_000, params: { site: 'a', mode: 'active' } },
   );
-const localization = (block: Omit<LocalizationAction, 'namespace'>): Life =>
-  startLife(
-    bench,
+const localization = (block: Omit<LocalizationAction, 'namespace'>): ActionDriver =>
+  createActionDriver(
+    testEnv,
     localizations,
     { type: 'Localization', localization: { namespace: siteNamespace('a'), ...block } },
     { params: { mode: 'active' } },
@@ -253,7 +253,7 @@ describe('Subscription', () => {
     expect((await getSubscription('again'))?.metadata.uid).toBe(now?.metadata.uid);
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
     expect((await getSubscription('again'))?.spec.feeds).toEqual([feed('web')]);
-    await bench.kube.delete(subscriptionKey('again'));
+    await testEnv.kube.delete(subscriptionKey('again'));
   });
 
   it('keeps the deployed Subscription if the replacement is invalid', async () => {
@@ -295,7 +295,7 @@ describe('Subscription', () => {
     expect(await getSubscription('lost')).toBeUndefined();
     expect(await remove.undo()).toMatchObject({ kind: 'succeeded' });
     expect((await getSubscription('lost'))?.spec.feeds).toEqual([feed('web')]);
-    await bench.kube.delete(subscriptionKey('lost'));
+    await testEnv.kube.delete(subscriptionKey('lost'));
   });
 
   it.each<[string, Omit<SubscriptionAction, 'namespace'>, string]>([
@@ -326,7 +326,7 @@ describe('Subscription', () => {
 
 describe('Localization', () => {
   const override = (value: string, type = 'MergePatch') => [{ name: 'mode', type, value }];
-  let base: Life;
+  let base: ActionDriver;
   beforeAll(async () => {
     base = subscription({ name: 'localized', feeds: [feed('web')], subscribers: toSites('a') });
     await base.run();
@@ -433,7 +433,7 @@ describe('Localization', () => {
     await pollUntilEqual(() => deployed('a'), { web: { mode: 'standby' } });
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
     expect((await getLocalization('later'))?.spec).toMatchObject({ overridePolicy: 'ApplyLater' });
-    await bench.kube.delete(localizationKey('later'));
+    await testEnv.kube.delete(localizationKey('later'));
   });
 
   it('rejects a change of feed', async () => {
@@ -478,9 +478,9 @@ describe('Localization', () => {
   });
 
   it('warns if its namespace has no ManagedCluster', async () => {
-    const action = startLife(bench, localizations, {
+    const action = createActionDriver(testEnv, localizations, {
       type: 'Localization',
-      localization: { name: 'astray', namespace: bench.namespace, feed: feed('web') },
+      localization: { name: 'astray', namespace: testEnv.namespace, feed: feed('web') },
     });
     expect(await action.run()).toMatchObject({ kind: 'succeeded', message: containing('no ManagedCluster') });
     await action.undo();

@@ -68,7 +68,7 @@ const makeDeployment = (name: string) =>
     ),
   );
 /** Returns the user-specified parts of an object. */
-const written = ({ metadata, ...rest }: KubeObject) => ({
+const userFields = ({ metadata, ...rest }: KubeObject) => ({
   ...rest,
   labels: metadata.labels,
   annotations: metadata.annotations,
@@ -103,7 +103,7 @@ describe('an Apply', () => {
       const revert = await stack.ended(await stack.revert(one));
       expect(revert.status?.phase).toBe('Succeeded');
     }
-    expect(written((await read('Deployment', name))!)).toEqual(written(before!));
+    expect(userFields((await read('Deployment', name))!)).toEqual(userFields(before!));
   });
 });
 
@@ -125,7 +125,7 @@ describe('a revert', () => {
     expect(run.status?.phase).toBe('Succeeded');
     const revert = await stack.ended(await stack.revert(run));
     expect(condition(revert, 'FullyReverted')).toMatchObject({ status: 'True' });
-    expect(written((await read('ConfigMap', name))!)).toEqual(written(before!));
+    expect(userFields((await read('ConfigMap', name))!)).toEqual(userFields(before!));
   });
 });
 
@@ -154,9 +154,9 @@ describe('a field that the kind does not have', () => {
       ],
       { workflow: action },
     );
-    const asked = Date.now();
+    const startedAt = Date.now();
     const ended = await unreviewed.ended(await unreviewed.execute('typo'));
-    expect(Date.now() - asked).toBeLessThan(20_000);
+    expect(Date.now() - startedAt).toBeLessThan(20_000);
     const found = [0, 1, 2, 3].map((index) => actionAt(ended, 0, 0, index));
     expect(found.map((one) => one?.reason)).toEqual(['Invalid', 'Invalid', 'Invalid', undefined]);
     expect(found[0]?.message).toContain('dta');
@@ -186,7 +186,7 @@ describe('a manifest', () => {
   it('may list an object before its CRD [S3.45]', async () => {
     const group = `${unique('g')}.example.com`;
     const widget = { apiVersion: `${group}/v1`, kind: 'Widget', metadata: { name: 'w' }, spec: { size: 1 } };
-    const definition = {
+    const crd = {
       apiVersion: 'apiextensions.k8s.io/v1',
       kind: 'CustomResourceDefinition',
       metadata: { name: `widgets.${group}` },
@@ -212,10 +212,10 @@ describe('a manifest', () => {
       metadata: { name: policy.name },
       spec: { namespaces: [stack.namespace], allow: ['APIExtensions'] },
     });
-    await stack.simplePlan('widget', [act('both', 'Apply', [widget, definition])]);
-    const asked = Date.now();
+    await stack.simplePlan('widget', [act('both', 'Apply', [widget, crd])]);
+    const startedAt = Date.now();
     const ended = await stack.ended(await stack.execute('widget'));
     expect(actionAt(ended, 0, 0, 0)).toMatchObject({ phase: 'Succeeded' });
-    expect(Date.now() - asked).toBeLessThan(20_000);
+    expect(Date.now() - startedAt).toBeLessThan(20_000);
   });
 });

@@ -3,23 +3,23 @@ import { pollUntilEqual } from '../support/poll-expect.js';
 import { createGlobalizationHandler } from '../../activities/plan/actions/clusternet/globalization.js';
 import type { GlobalizationAction } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import { containing, openBench, startLife } from '../support/attempts.js';
-import type { Bench, Life } from '../support/attempts.js';
+import { containing, openActionTestEnvironment, createActionDriver } from '../support/attempts.js';
+import type { ActionTestEnvironment, ActionDriver } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
 import { APPS, openSites } from '../support/sites.js';
 import type { Sites } from '../support/sites.js';
 
 const globalizations = createGlobalizationHandler({ finalizerWaitMs: 10_000 });
-let bench: Bench;
+let testEnv: ActionTestEnvironment;
 let sites: Sites;
 
 beforeAll(async () => {
-  bench = await openBench(servers.kubeconfig);
-  sites = await openSites(bench.kube, { sites: ['a', 'b'], feeds: ['web', 'shop'] });
-  await bench.kube.create({
+  testEnv = await openActionTestEnvironment(servers.kubeconfig);
+  sites = await openSites(testEnv.kube, { sites: ['a', 'b'], feeds: ['web', 'shop'] });
+  await testEnv.kube.create({
     apiVersion: APPS,
     kind: 'Subscription',
-    metadata: { name: 'base', namespace: bench.namespace },
+    metadata: { name: 'base', namespace: testEnv.namespace },
     spec: {
       feeds: [sites.feed('web')],
       subscribers: [{ clusterAffinity: sites.affinity('a', 'b') }],
@@ -29,16 +29,16 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  await bench.kube.delete({
+  await testEnv.kube.delete({
     apiVersion: APPS,
     kind: 'Subscription',
-    namespace: bench.namespace,
+    namespace: testEnv.namespace,
     name: 'base',
   });
   await pollUntilEqual(() => sites.deployed('a'), {});
   await pollUntilEqual(() => sites.deployed('b'), {});
   await sites.close();
-  await bench.close();
+  await testEnv.close();
 });
 
 interface Glob extends KubeObject {
@@ -47,7 +47,7 @@ interface Glob extends KubeObject {
 /** Globalizations are cluster-scoped, so names must be unique to this test run. */
 const named = (name: string): string => `${name}-${sites.id}`;
 const get = (name: string) =>
-  bench.kube.get<Glob>({ apiVersion: APPS, kind: 'Globalization', name: named(name) });
+  testEnv.kube.get<Glob>({ apiVersion: APPS, kind: 'Globalization', name: named(name) });
 
 /** Returns the `mode` of the `web` ConfigMap on both sites. */
 async function modes(): Promise<unknown[]> {
@@ -55,9 +55,9 @@ async function modes(): Promise<unknown[]> {
   return both.map((site) => (site.web as { mode?: string } | undefined)?.mode);
 }
 
-const globalization = ({ name, ...block }: GlobalizationAction): Life =>
-  startLife(
-    bench,
+const globalization = ({ name, ...block }: GlobalizationAction): ActionDriver =>
+  createActionDriver(
+    testEnv,
     globalizations,
     { type: 'Globalization', globalization: { name: named(name), ...block } },
     { params: { mode: 'active', site: 'a' } },
@@ -120,7 +120,7 @@ describe('Globalization', () => {
     await pollUntilEqual(modes, ['first', 'standby']);
     // The recreated object is not the one that the first action created, so that action's undo leaves it alone.
     await base.undo();
-    await bench.kube.delete({ apiVersion: APPS, kind: 'Globalization', name: named('some') });
+    await testEnv.kube.delete({ apiVersion: APPS, kind: 'Globalization', name: named('some') });
   });
 
   it('warns if its affinity matches no cluster', async () => {

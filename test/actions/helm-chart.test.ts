@@ -4,37 +4,41 @@ import { createHelmChartHandler } from '../../activities/plan/actions/clusternet
 import { createLocalizationHandler } from '../../activities/plan/actions/clusternet/localization.js';
 import type { HelmChartAction } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import { containing, openBench, startLife } from '../support/attempts.js';
-import type { Bench, Life } from '../support/attempts.js';
+import { containing, openActionTestEnvironment, createActionDriver } from '../support/attempts.js';
+import type { ActionTestEnvironment, ActionDriver } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
 import { APPS, FAIL, openSites } from '../support/sites.js';
 import type { Sites } from '../support/sites.js';
 
 const charts = createHelmChartHandler({ finalizerWaitMs: 3000 });
-let bench: Bench;
+let testEnv: ActionTestEnvironment;
 let sites: Sites;
 
 beforeAll(async () => {
-  bench = await openBench(servers.kubeconfig);
-  sites = await openSites(bench.kube, { sites: ['a'], feeds: [] });
+  testEnv = await openActionTestEnvironment(servers.kubeconfig);
+  sites = await openSites(testEnv.kube, { sites: ['a'], feeds: [] });
 });
 afterAll(async () => {
   await sites.close();
-  await bench.close();
+  await testEnv.close();
 });
 
 interface Chart extends KubeObject {
   spec: Record<string, unknown>;
 }
-const key = (name: string) => ({ apiVersion: APPS, kind: 'HelmChart', namespace: bench.namespace, name });
-const get = (name: string) => bench.kube.get<Chart>(key(name));
+const key = (name: string) => ({ apiVersion: APPS, kind: 'HelmChart', namespace: testEnv.namespace, name });
+const get = (name: string) => testEnv.kube.get<Chart>(key(name));
 const spec = { repo: 'oci://example.org/charts', chart: 'web', targetNamespace: 'shop', version: '1.0.0' };
-const chart = (block: Omit<HelmChartAction, 'namespace'>, waitReady = true, timeoutMs = 20_000): Life =>
-  startLife(
-    bench,
+const chart = (
+  block: Omit<HelmChartAction, 'namespace'>,
+  waitReady = true,
+  timeoutMs = 20_000,
+): ActionDriver =>
+  createActionDriver(
+    testEnv,
     charts,
     { type: 'HelmChart', helmChart: { namespace: '{{ .params.where }}', ...block }, waitReady },
-    { timeoutMs, params: { where: bench.namespace, version: '2.0.0' } },
+    { timeoutMs, params: { where: testEnv.namespace, version: '2.0.0' } },
   );
 
 describe('HelmChart', () => {
@@ -69,12 +73,12 @@ describe('HelmChart', () => {
   });
 
   it('reports why the chart was not found, and can still be undone [S3.36]', async () => {
-    await bench.kube.create({
+    await testEnv.kube.create({
       apiVersion: APPS,
       kind: 'HelmChart',
       metadata: {
         name: 'lost',
-        namespace: bench.namespace,
+        namespace: testEnv.namespace,
         annotations: { [FAIL]: 'no such chart in the repository' },
       },
       spec: { ...spec, chart: 'other' },
@@ -91,7 +95,7 @@ describe('HelmChart', () => {
     expect(await action.settle()).toMatchObject({ kind: 'failed', reason: 'NotReady', effect: 'Done' });
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
     expect(await get('lost')).toMatchObject({ spec: { chart: 'other' } });
-    await bench.kube.delete(key('lost'));
+    await testEnv.kube.delete(key('lost'));
   });
 
   it('is not deleted while a Subscription refers to it, and reports that within a bounded time [S3.36]', async () => {
@@ -100,28 +104,28 @@ describe('HelmChart', () => {
     const subscription = {
       apiVersion: APPS,
       kind: 'Subscription',
-      metadata: { name: 'user', namespace: bench.namespace },
+      metadata: { name: 'user', namespace: testEnv.namespace },
       spec: {
-        feeds: [{ apiVersion: APPS, kind: 'HelmChart', name: 'used', namespace: bench.namespace }],
+        feeds: [{ apiVersion: APPS, kind: 'HelmChart', name: 'used', namespace: testEnv.namespace }],
         subscribers: [{ clusterAffinity: sites.affinity('a') }],
       },
     };
-    await bench.kube.create(subscription);
+    await testEnv.kube.create(subscription);
     expect(await action.undo()).toMatchObject({
       kind: 'failed',
       reason: 'StillTerminating',
       message: containing('HelmChart'),
     });
-    await bench.kube.delete({ ...subscription, namespace: bench.namespace, name: 'user' });
+    await testEnv.kube.delete({ ...subscription, namespace: testEnv.namespace, name: 'user' });
     await pollUntilEqual(() => get('used'), undefined);
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
   });
 
   it('warns on run and on undo that the values from a Localization persist', async () => {
-    const feed = { apiVersion: APPS, kind: 'HelmChart', name: 'valued', namespace: bench.namespace };
-    const localize = (override: { value: string; overrideChart?: boolean }): Life =>
-      startLife(
-        bench,
+    const feed = { apiVersion: APPS, kind: 'HelmChart', name: 'valued', namespace: testEnv.namespace };
+    const localize = (override: { value: string; overrideChart?: boolean }): ActionDriver =>
+      createActionDriver(
+        testEnv,
         createLocalizationHandler(),
         {
           type: 'Localization',
@@ -135,9 +139,9 @@ describe('HelmChart', () => {
         { timeoutMs: 20_000, params: {} },
       );
     const values = localize({ value: 'replicas: 3' });
-    const told = { kind: 'succeeded', message: containing('remain after the override is deleted') };
-    expect(await values.run()).toMatchObject(told);
-    expect(await values.undo()).toMatchObject(told);
+    const expected = { kind: 'succeeded', message: containing('remain after the override is deleted') };
+    expect(await values.run()).toMatchObject(expected);
+    expect(await values.undo()).toMatchObject(expected);
     const version = localize({ value: 'version: 2.0.0', overrideChart: true });
     expect((await version.run()).message ?? '').not.toContain('remain after');
     expect(await version.undo()).toMatchObject({ kind: 'succeeded' });

@@ -7,25 +7,25 @@ import { ANNOTATIONS, API_VERSION, LABELS } from '../../api/core/group.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import { hookId } from '../../activities/plan/attempt/clean-up.js';
 import type { Pod } from '../../activities/plan/actions/job/job-state.js';
-import { podAnnotations } from '../../local/fake-node/stages.js';
+import { fakePodAnnotations } from '../../local/fake-node/stages.js';
 import { createAccount } from '../support/accounts.js';
-import { heal, kill, mend } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
 import { actionAt, condition, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
-const HANG = { [podAnnotations.hang]: '1' };
-const NEVER_STOPS = { ...HANG, [podAnnotations.neverStops]: '1' };
+const HANG = { [fakePodAnnotations.hang]: '1' };
+const NEVER_STOPS = { ...HANG, [fakePodAnnotations.neverStops]: '1' };
 
 let stack: Stack;
 beforeAll(async () => {
   stack = await openStack('pods');
   await kill('bridge');
-  await heal({ DROVER_STOP_WAIT: '2s' });
+  await restartDeadComponents({ DROVER_STOP_WAIT: '2s' });
 });
 afterAll(async () => {
   for (const { metadata } of await podsWhere('')) await remove(metadata.name);
   await stack.close();
-  await mend();
+  await repairStack();
 });
 
 const job = (
@@ -86,7 +86,7 @@ const onlyPod = async (execution: DRPlanExecution): Promise<Pod> => {
   if (pod === undefined) throw new Error('no pod');
   return pod;
 };
-const says = (text: RegExp) => (execution: DRPlanExecution) =>
+const messageMatches = (text: RegExp) => (execution: DRPlanExecution) =>
   text.test(actionAt(execution, 0, 0, 0)?.message ?? '');
 /** Starts a run and cancels it once its pod is running. */
 async function cancelled(plan: string, action: Action, account?: string): Promise<DRPlanExecution> {
@@ -102,10 +102,10 @@ async function cancelled(plan: string, action: Action, account?: string): Promis
 describe.concurrent('a Job that is stopped', () => {
   it('keeps the run active and the plan locked until its pods are gone [S3.26]', async ({ expect }) => {
     const plan = unique('slow');
-    const execution = await cancelled(plan, job({ ...HANG, [podAnnotations.stop]: '4s' }));
+    const execution = await cancelled(plan, job({ ...HANG, [fakePodAnnotations.stop]: '4s' }));
     const waiting = await stack.until(
       execution,
-      says(/waiting for its pods to terminate: pod \S+ on node \S+/),
+      messageMatches(/waiting for its pods to terminate: pod \S+ on node \S+/),
     );
     expect(waiting.status).toMatchObject({ phase: 'Running', stageStatuses: [{ phase: 'Running' }] });
     await expect(stack.execute(plan)).rejects.toThrow(/is in use: execution .* is Running/);
@@ -128,7 +128,7 @@ describe.concurrent('a Job that is stopped', () => {
     async ({ expect }) => {
       const plan = unique('late');
       await stack.workflow(plan, {
-        actions: [job({ ...HANG, [podAnnotations.stop]: '3s' }, { timeout: '1s' })],
+        actions: [job({ ...HANG, [fakePodAnnotations.stop]: '3s' }, { timeout: '1s' })],
       });
       await stack.workflow(`${plan}-next`, {
         actions: [{ name: 'next', type: 'Wait', wait: { duration: '1s' } }],
@@ -140,7 +140,7 @@ describe.concurrent('a Job that is stopped', () => {
         ],
       });
       const execution = await stack.execute(plan);
-      await stack.until(execution, says(/waiting for its pods to terminate/));
+      await stack.until(execution, messageMatches(/waiting for its pods to terminate/));
       const begun = await stack.until(execution, (now) => actionAt(now, 1, 0, 0)?.phase === 'Running');
       expect(await podsOf(execution)).toEqual([]);
       expect(actionAt(begun, 0, 0, 0)).toMatchObject({
@@ -161,9 +161,9 @@ describe.concurrent('a Job that is stopped', () => {
         plan,
         job(NEVER_STOPS, { spec: { terminationGracePeriodSeconds: 1 } }),
       );
-      const asked = Date.now();
+      const cancelledAt = Date.now();
       const ended = await stack.ended(execution);
-      expect(Date.now() - asked).toBeLessThan(20_000);
+      expect(Date.now() - cancelledAt).toBeLessThan(20_000);
       const [pod] = await podsOf(execution);
       const place = `pod ${stack.namespace}/${pod?.metadata.name} on node ${pod?.spec?.nodeName}`;
       expect(ended.status?.phase).toBe('Cancelled');
@@ -224,7 +224,7 @@ describe.concurrent('a leftover Job', () => {
     { tags: ['nightly'] },
     async ({ expect }) => {
       const plan = unique('torn');
-      await stack.simplePlan(plan, [job({ ...HANG, [podAnnotations.stop]: '12s' })]);
+      await stack.simplePlan(plan, [job({ ...HANG, [fakePodAnnotations.stop]: '12s' })]);
       const execution = await stack.execute(plan);
       await onlyPod(execution);
       const { status } = await stack.get(execution);
@@ -246,7 +246,7 @@ describe.concurrent('a leftover Job', () => {
     async ({ expect }) => {
       const plan = unique('room');
       const { namespace } = stack;
-      const hook = job({ [podAnnotations.duration]: '100ms' });
+      const hook = job({ [fakePodAnnotations.duration]: '100ms' });
       const { metadata } = await stack.simplePlan(plan, [
         { ...hook, hookType: 'pre-install', hookCleanup: { beforeCreate: true } },
       ]);
@@ -333,14 +333,14 @@ describe.concurrent('a Job that does not run', () => {
       },
       { kind: 'merge', subresource: 'status' },
     );
-    const words = [
+    const cases = [
       [unschedulable, /pod \S+ is not scheduled \(Unschedulable: .*node/],
       [suspended, /it is suspended/],
       [imageless, /container main is waiting: ImagePullBackOff: Back-off pulling image/],
     ] as const;
     await Promise.all(
-      words.map(async ([execution, why]) => {
-        const waiting = await stack.until(execution, says(why), 20_000);
+      cases.map(async ([execution, why]) => {
+        const waiting = await stack.until(execution, messageMatches(why), 20_000);
         expect(waiting.status?.phase).toBe('Running');
         const ended = await stack.ended(execution);
         expect(actionAt(ended, 0, 0, 0)).toMatchObject({

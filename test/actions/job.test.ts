@@ -5,18 +5,18 @@ import type { AbortReason } from '../../activities/core/abort.js';
 import type { Attempt, AttemptResult, Memo } from '../../activities/plan/attempt/handler.js';
 import { jobHandler } from '../../activities/plan/actions/job/job.js';
 import type { Job } from '../../activities/plan/actions/job/job-state.js';
-import { podAnnotations } from '../../local/fake-node/stages.js';
-import { openBench, startLife } from '../support/attempts.js';
-import type { Bench, Life } from '../support/attempts.js';
+import { fakePodAnnotations } from '../../local/fake-node/stages.js';
+import { openActionTestEnvironment, createActionDriver } from '../support/attempts.js';
+import type { ActionTestEnvironment, ActionDriver } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
 
-let bench: Bench;
+let testEnv: ActionTestEnvironment;
 beforeAll(async () => {
-  bench = await openBench(servers.kubeconfig);
+  testEnv = await openActionTestEnvironment(servers.kubeconfig);
 });
-afterAll(() => bench.close());
+afterAll(() => testEnv.close());
 
-interface Shape {
+interface JobOptions {
   annotations?: Record<string, string>;
   spec?: Record<string, unknown>;
   ttl?: number;
@@ -32,9 +32,9 @@ const podTemplate = (annotations: Record<string, string> = {}): Record<string, u
   },
 });
 
-const life = (shape: Shape = {}): Life =>
-  startLife(
-    bench,
+const jobAction = (shape: JobOptions = {}): ActionDriver =>
+  createActionDriver(
+    testEnv,
     jobHandler,
     {
       type: 'Job',
@@ -47,7 +47,7 @@ const life = (shape: Shape = {}): Life =>
         ...(shape.ttl !== undefined && { ttlSecondsAfterFinished: shape.ttl }),
       },
     },
-    { timeoutMs: shape.timeoutMs ?? 30_000, params: { ns: bench.namespace, n: 3 } },
+    { timeoutMs: shape.timeoutMs ?? 30_000, params: { ns: testEnv.namespace, n: 3 } },
   );
 
 const jobOf = (result: AttemptResult): { name: string; uid: string } => {
@@ -57,21 +57,21 @@ const jobOf = (result: AttemptResult): { name: string; uid: string } => {
 };
 const ref = (result: AttemptResult): { name: string; namespace: string; uid: string } => ({
   ...jobOf(result),
-  namespace: bench.namespace,
+  namespace: testEnv.namespace,
 });
 const get = (name: string): Promise<Job | undefined> =>
-  bench.kube.get<Job>({ apiVersion: 'batch/v1', kind: 'Job', namespace: bench.namespace, name });
+  testEnv.kube.get<Job>({ apiVersion: 'batch/v1', kind: 'Job', namespace: testEnv.namespace, name });
 const pods = async (uid: string): Promise<unknown[]> =>
   (
-    await bench.kube.list(
+    await testEnv.kube.list(
       { apiVersion: 'v1', kind: 'Pod' },
-      { namespace: bench.namespace, labelSelector: `batch.kubernetes.io/controller-uid=${uid}` },
+      { namespace: testEnv.namespace, labelSelector: `batch.kubernetes.io/controller-uid=${uid}` },
     )
   ).items;
 
 /** Creates an attempt that the test can abort, and exposes its memo. */
 function controlled(
-  action: Life,
+  action: ActionDriver,
   changes: Partial<Attempt> = {},
 ): {
   attempt: Attempt;
@@ -90,11 +90,11 @@ function controlled(
   return { attempt, abort: (reason) => controller.abort(reason), memo: () => memo };
 }
 
-const HANG = { [podAnnotations.hang]: '1' };
+const HANG = { [fakePodAnnotations.hang]: '1' };
 
 describe('a Job', () => {
   it('runs to Complete, rendered and marked, and is deleted by undo with its pods [S3.26]', async () => {
-    const action = life();
+    const action = jobAction();
     const result = await action.run();
     expect(result).toMatchObject({ kind: 'succeeded' });
     const { name, uid } = jobOf(result);
@@ -102,7 +102,7 @@ describe('a Job', () => {
     const job = await get(name);
     expect(job?.metadata).toMatchObject({
       uid,
-      labels: { team: 'dr', 'dr.bkbcs.tencent.com/execution': bench.run.uid },
+      labels: { team: 'dr', 'dr.bkbcs.tencent.com/execution': testEnv.run.uid },
       annotations: { 'dr.bkbcs.tencent.com/key': action.attempt().key },
     });
     expect(JSON.stringify(job)).toContain('"args":["3"]');
@@ -114,8 +114,8 @@ describe('a Job', () => {
   });
 
   it('that fails is not retried, and reports why [S3.5] [S3.28]', async () => {
-    const result = await life({
-      annotations: { [podAnnotations.exitCode]: '3', [podAnnotations.message]: 'no quorum' },
+    const result = await jobAction({
+      annotations: { [fakePodAnnotations.exitCode]: '3', [fakePodAnnotations.message]: 'no quorum' },
     }).run();
     expect(result).toMatchObject({ kind: 'failed', reason: 'JobFailed', effect: 'Done' });
     expect(jobOf(result).uid).not.toBe('');
@@ -125,14 +125,14 @@ describe('a Job', () => {
   });
 
   it('that fails is rerun in a new round if the retry policy requests it [S3.5]', async () => {
-    const action = life({ annotations: { [podAnnotations.exitCode]: '1' } });
+    const action = jobAction({ annotations: { [fakePodAnnotations.exitCode]: '1' } });
     const { attempt } = controlled(action);
     const task = { ...attempt.task, retry: { ...DEFAULT_RETRY, limit: 2, rerunJob: true } };
     expect(await jobHandler.run({ ...attempt, task })).toMatchObject({ kind: 'retry', round: 'Settled' });
   });
 
   it('is adopted by the next attempt after a lost one, not run twice [S3.25]', async () => {
-    const action = life({ annotations: { [podAnnotations.duration]: '1500ms' } });
+    const action = jobAction({ annotations: { [fakePodAnnotations.duration]: '1500ms' } });
     const first = controlled(action);
     const lost = jobHandler.run(first.attempt);
     await pollFor('the Job', () => first.memo());
@@ -144,10 +144,10 @@ describe('a Job', () => {
   });
 
   it('is never adopted if it belongs to another action [S3.9]', async () => {
-    const action = life();
+    const action = jobAction();
     const { name } = jobOf(await action.run());
-    await bench.kube.patch(
-      { apiVersion: 'batch/v1', kind: 'Job', namespace: bench.namespace, name },
+    await testEnv.kube.patch(
+      { apiVersion: 'batch/v1', kind: 'Job', namespace: testEnv.namespace, name },
       { metadata: { annotations: { 'dr.bkbcs.tencent.com/key': 'another' } } },
       { kind: 'merge' },
     );
@@ -160,19 +160,19 @@ describe('a Job', () => {
   });
 
   it('that is deleted externally is reported, and not recreated by a later attempt', async () => {
-    const action = life({ annotations: HANG });
+    const action = jobAction({ annotations: HANG });
     const { attempt, memo } = controlled(action);
     const running = jobHandler.run(attempt);
     await pollFor('the Job', () => memo());
     const key = { apiVersion: 'batch/v1', kind: 'Job' };
     const [job] = (
-      await bench.kube.list<Job>(key, {
-        namespace: bench.namespace,
+      await testEnv.kube.list<Job>(key, {
+        namespace: testEnv.namespace,
         labelSelector: `dr.bkbcs.tencent.com/action=0.0.${attempt.task.at.action}`,
       })
     ).items;
-    await bench.kube.delete(
-      { ...key, namespace: bench.namespace, name: job?.metadata.name ?? '' },
+    await testEnv.kube.delete(
+      { ...key, namespace: testEnv.namespace, name: job?.metadata.name ?? '' },
       { propagationPolicy: 'Background' },
     );
     expect(await running).toMatchObject({ kind: 'failed', reason: 'JobDisappeared', effect: 'Unknown' });
@@ -183,7 +183,7 @@ describe('a Job', () => {
   });
 
   it('gets its TTL only once its result is known [S3.28]', async () => {
-    const action = life({ ttl: 0 });
+    const action = jobAction({ ttl: 0 });
     const { attempt, memo } = controlled(action);
     const result = await jobHandler.run(attempt);
     expect(result).toMatchObject({ kind: 'succeeded' });
@@ -193,8 +193,8 @@ describe('a Job', () => {
       ?.ttlSecondsAfterFinished;
     expect(ttl).toBeGreaterThanOrEqual(60);
     expect(ttl).toBeLessThan(120);
-    await bench.kube.delete(
-      { apiVersion: 'batch/v1', kind: 'Job', namespace: bench.namespace, name },
+    await testEnv.kube.delete(
+      { apiVersion: 'batch/v1', kind: 'Job', namespace: testEnv.namespace, name },
       { propagationPolicy: 'Background' },
     );
     const late = await jobHandler.run(action.attempt({ remembered: memo() }));
@@ -204,7 +204,7 @@ describe('a Job', () => {
 
 describe('a Job that does not finish', () => {
   it('is deleted on timeout, and the action fails permanently once its pods are gone [S3.26]', async () => {
-    const action = life({ annotations: HANG, timeoutMs: 60_000 });
+    const action = jobAction({ annotations: HANG, timeoutMs: 60_000 });
     const { attempt, abort, memo } = controlled(action);
     const running = jobHandler.run(attempt);
     await pollFor('the Job', () => memo());
@@ -221,7 +221,7 @@ describe('a Job that does not finish', () => {
   });
 
   it('is deleted on cancel [S3.26]', async () => {
-    const { attempt, abort, memo } = controlled(life({ annotations: HANG }));
+    const { attempt, abort, memo } = controlled(jobAction({ annotations: HANG }));
     const running = jobHandler.run(attempt);
     await pollFor('the Job', () => memo());
     abort('cancelled');
@@ -231,7 +231,7 @@ describe('a Job that does not finish', () => {
   });
 
   it('is left running when the worker shuts down', async () => {
-    const action = life({ annotations: HANG });
+    const action = jobAction({ annotations: HANG });
     const { attempt, abort, memo } = controlled(action);
     const running = jobHandler.run(attempt);
     await pollFor('the Job', () => memo());
@@ -249,7 +249,7 @@ describe('a Job that does not finish', () => {
   });
 
   it('is undone by its key when nothing was recorded [S3.11]', async () => {
-    const action = life({ annotations: HANG });
+    const action = jobAction({ annotations: HANG });
     const { attempt, abort, memo } = controlled(action);
     const running = jobHandler.run(attempt);
     await pollFor('the Job', () => memo());
@@ -261,15 +261,15 @@ describe('a Job that does not finish', () => {
   });
 
   it('is undone after an external deletion once its remaining pods are gone', async () => {
-    const action = life({ annotations: { ...HANG, [podAnnotations.stop]: '2s' } });
+    const action = jobAction({ annotations: { ...HANG, [fakePodAnnotations.stop]: '2s' } });
     const { attempt, abort, memo } = controlled(action);
     const running = jobHandler.run(attempt);
     await pollFor('the Job', () => memo());
     abort('shutdown');
     const { name, uid } = jobOf(await running);
     await pollFor('the Job', async () => ((await pods(uid)).length > 0 ? true : undefined));
-    await bench.kube.delete(
-      { apiVersion: 'batch/v1', kind: 'Job', namespace: bench.namespace, name },
+    await testEnv.kube.delete(
+      { apiVersion: 'batch/v1', kind: 'Job', namespace: testEnv.namespace, name },
       { propagationPolicy: 'Background' },
     );
     expect(await pods(uid)).toHaveLength(1);
@@ -296,7 +296,7 @@ describe('a Job that does not finish', () => {
   });
 
   it('is deleted when a lost undo is settled', async () => {
-    const action = life();
+    const action = jobAction();
     const result = await action.run();
     const { attempt } = controlled(action);
     const forward = { name: attempt.task.name, phase: 'Succeeded', outputs: { jobRef: ref(result) } };
@@ -306,7 +306,7 @@ describe('a Job that does not finish', () => {
   });
 
   it('is settled as succeeded if it has completed', async () => {
-    const action = life();
+    const action = jobAction();
     const { name } = jobOf(await action.run());
     expect(await action.settle()).toMatchObject({ kind: 'succeeded', outputs: { jobRef: { name } } });
   });
@@ -317,7 +317,7 @@ describe('a template', () => {
     ['a whole Job', { apiVersion: 'batch/v1', kind: 'Job', spec: { template: podTemplate() } }],
     ['a bare JobSpec', { template: podTemplate() }],
   ])('may be %s', async (_what, template) => {
-    expect(await life({ template }).run()).toMatchObject({ kind: 'succeeded' });
+    expect(await jobAction({ template }).run()).toMatchObject({ kind: 'succeeded' });
   });
 
   it.each([
@@ -327,15 +327,15 @@ describe('a template', () => {
     [{ metadata: { namespace: 'elsewhere' }, spec: { template: podTemplate() } }, 'InvalidJob', 'elsewhere'],
     [{ spec: { template: { spec: { restartPolicy: 'Never', containers: [] } } } }, 'Invalid', 'containers'],
   ])('%j is rejected [S3.29]', async (template, reason, word) => {
-    const result = await life({ template }).run();
+    const result = await jobAction({ template }).run();
     expect(result).toMatchObject({ kind: 'failed', reason, effect: 'None' });
     expect((result as { message: string }).message).toContain(word);
   });
 
   it('is rejected with an RBAC hint when the identity lacks permission', async () => {
-    const user = `system:serviceaccount:${bench.namespace}:nobody`;
-    const action = life();
-    const attempt = action.attempt({ kube: bench.kube.as({ user }) });
+    const user = `system:serviceaccount:${testEnv.namespace}:nobody`;
+    const action = jobAction();
+    const attempt = action.attempt({ kube: testEnv.kube.as({ user }) });
     const result = await jobHandler.run({ ...attempt, identity: user });
     expect(result).toMatchObject({ kind: 'failed', reason: 'Forbidden', effect: 'None' });
     expect((result as { message: string }).message).toContain(`grant ${user}`);

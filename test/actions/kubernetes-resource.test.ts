@@ -2,27 +2,27 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createKubernetesResourceHandler } from '../../activities/plan/actions/objects/kubernetes-resource.js';
 import type { Action } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import { containing, matching, openBench, startLife } from '../support/attempts.js';
-import type { Bench, Life } from '../support/attempts.js';
+import { containing, matching, openActionTestEnvironment, createActionDriver } from '../support/attempts.js';
+import type { ActionTestEnvironment, ActionDriver } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
 
 const KEY = 'dr.bkbcs.tencent.com/key';
 const handler = createKubernetesResourceHandler({ finalizerWaitMs: 2000 });
-let bench: Bench;
+let testEnv: ActionTestEnvironment;
 
 beforeAll(async () => {
-  bench = await openBench(servers.kubeconfig);
+  testEnv = await openActionTestEnvironment(servers.kubeconfig);
 });
-afterAll(() => bench.close());
+afterAll(() => testEnv.close());
 
-const life = (
+const resourceAction = (
   operation: string,
   manifest: string,
   more: Partial<NonNullable<Action['resource']>> = {},
   options = {},
-): Life =>
-  startLife(
-    bench,
+): ActionDriver =>
+  createActionDriver(
+    testEnv,
     handler,
     { type: 'KubernetesResource', resource: { operation, manifest, ...more } },
     options,
@@ -35,41 +35,46 @@ interface ConfigMap extends KubeObject {
   data?: Record<string, string>;
 }
 const get = (name: string): Promise<ConfigMap | undefined> =>
-  bench.kube.get<ConfigMap>({ apiVersion: 'v1', kind: 'ConfigMap', namespace: bench.namespace, name });
+  testEnv.kube.get<ConfigMap>({ apiVersion: 'v1', kind: 'ConfigMap', namespace: testEnv.namespace, name });
 const put = (name: string, data: Record<string, string>, metadata = {}): Promise<ConfigMap> =>
-  bench.kube.create<ConfigMap>(
+  testEnv.kube.create<ConfigMap>(
     {
       apiVersion: 'v1',
       kind: 'ConfigMap',
-      metadata: { name, namespace: bench.namespace, ...metadata },
+      metadata: { name, namespace: testEnv.namespace, ...metadata },
       data,
     },
     { fieldManager: 'somebody' },
   );
 const edit = (name: string, patch: unknown): Promise<unknown> =>
-  bench.kube.patch({ apiVersion: 'v1', kind: 'ConfigMap', namespace: bench.namespace, name }, patch, {
+  testEnv.kube.patch({ apiVersion: 'v1', kind: 'ConfigMap', namespace: testEnv.namespace, name }, patch, {
     kind: 'merge',
     fieldManager: 'somebody',
   });
 const erase = (name: string): Promise<boolean> =>
-  bench.kube.delete({ apiVersion: 'v1', kind: 'ConfigMap', namespace: bench.namespace, name });
+  testEnv.kube.delete({ apiVersion: 'v1', kind: 'ConfigMap', namespace: testEnv.namespace, name });
 
 describe('Create', () => {
   it("creates a marked object in the execution's namespace, and deletes it on undo [S3.7]", async () => {
-    const action = life('Create', configMap('made', { a: '{{ .params.x }}' }), {}, { params: { x: 'one' } });
+    const action = resourceAction(
+      'Create',
+      configMap('made', { a: '{{ .params.x }}' }),
+      {},
+      { params: { x: 'one' } },
+    );
     const result = await action.run();
     const made = await get('made');
     expect(made).toMatchObject({
       data: { a: 'one' },
       metadata: {
-        labels: { 'dr.bkbcs.tencent.com/execution': bench.run.uid },
-        annotations: { [KEY]: containing(bench.run.uid) },
+        labels: { 'dr.bkbcs.tencent.com/execution': testEnv.run.uid },
+        annotations: { [KEY]: containing(testEnv.run.uid) },
       },
     });
     const reference = {
       apiVersion: 'v1',
       kind: 'ConfigMap',
-      namespace: bench.namespace,
+      namespace: testEnv.namespace,
       name: 'made',
       uid: made?.metadata.uid,
     };
@@ -86,7 +91,7 @@ describe('Create', () => {
   });
 
   it('adopts an object created by a lost attempt, even in a later round [S3.9]', async () => {
-    const action = life('Create', configMap('adopted', { a: '1' }));
+    const action = resourceAction('Create', configMap('adopted', { a: '1' }));
     await action.run();
     const { uid } = (await get('adopted'))?.metadata ?? {};
     expect(await action.settle()).toMatchObject({ kind: 'succeeded', outputs: { created: [{ uid }] } });
@@ -97,7 +102,7 @@ describe('Create', () => {
   it('fails without changing anything if an object exists and is not its own [S3.9]', async () => {
     await put('foreign', { a: 'theirs' });
     const before = await get('foreign');
-    const action = life(
+    const action = resourceAction(
       'Create',
       `${configMap('first', { a: '1' })}\n---\n${configMap('foreign', { a: 'ours' })}`,
     );
@@ -106,7 +111,7 @@ describe('Create', () => {
       reason: 'AlreadyExists',
       effect: 'None',
       message: containing(
-        `ConfigMap ${bench.namespace}/foreign already exists and does not belong to this action`,
+        `ConfigMap ${testEnv.namespace}/foreign already exists and does not belong to this action`,
       ),
     });
     expect(await get('foreign')).toEqual(before);
@@ -115,7 +120,7 @@ describe('Create', () => {
   });
 
   it('does not delete another object that has taken the name of the created one [S3.52] [S5.47]', async () => {
-    const action = life('Create', configMap('retaken', { a: '1' }));
+    const action = resourceAction('Create', configMap('retaken', { a: '1' }));
     await action.run();
     await erase('retaken');
     await put('retaken', { a: 'theirs' });
@@ -133,7 +138,7 @@ describe('Create', () => {
       metadata: { name: 'bad' },
       spec: { ports: [{ port: -1 }] },
     });
-    const action = life('Create', `${configMap('partial', { a: '1' })}\n---\n${bad}`);
+    const action = resourceAction('Create', `${configMap('partial', { a: '1' })}\n---\n${bad}`);
     const result = await action.run();
     expect(result).toMatchObject({
       kind: 'failed',
@@ -148,7 +153,7 @@ describe('Create', () => {
   });
 
   it('undoes a lost attempt by its mark', async () => {
-    const action = life('Create', configMap('lost', { a: '1' }));
+    const action = resourceAction('Create', configMap('lost', { a: '1' }));
     await handler.run(action.attempt());
     await action.settle();
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
@@ -156,14 +161,14 @@ describe('Create', () => {
   });
 
   it('accepts a CRD and its objects in any order, and sets no namespace on cluster-scoped kinds [S3.45]', async () => {
-    const { definition, thing } = aKind('early');
-    const action = life('Create', `${JSON.stringify(thing)}\n---\n${JSON.stringify(definition)}`);
+    const { definition: crd, thing } = buildCrdAndObject('early');
+    const action = resourceAction('Create', `${JSON.stringify(thing)}\n---\n${JSON.stringify(crd)}`);
     const result = await action.run();
     expect(result).toMatchObject({
       kind: 'succeeded',
       outputs: {
         // In manifest order, regardless of creation order.
-        resourceRefs: [{ kind: 'Thing', namespace: bench.namespace }, { kind: 'CustomResourceDefinition' }],
+        resourceRefs: [{ kind: 'Thing', namespace: testEnv.namespace }, { kind: 'CustomResourceDefinition' }],
         created: [{ kind: 'CustomResourceDefinition' }, { kind: 'Thing' }],
       },
     });
@@ -172,13 +177,15 @@ describe('Create', () => {
   });
 
   it('waits until a CRD is served, so that the next action can use it', async () => {
-    const { definition, thing } = aKind('next');
+    const { definition: crd, thing } = buildCrdAndObject('next');
     // An earlier failed lookup must not make the kind appear missing later.
-    expect(await life('Create', JSON.stringify(thing)).run()).toMatchObject({ reason: 'KindNotFound' });
-    const first = life('Apply', JSON.stringify(definition));
+    expect(await resourceAction('Create', JSON.stringify(thing)).run()).toMatchObject({
+      reason: 'KindNotFound',
+    });
+    const first = resourceAction('Apply', JSON.stringify(crd));
     await first.capture();
     expect(await first.run()).toMatchObject({ kind: 'succeeded' });
-    const second = life('Apply', JSON.stringify(thing));
+    const second = resourceAction('Apply', JSON.stringify(thing));
     await second.capture();
     expect(await second.run()).toMatchObject({ kind: 'succeeded' });
     expect(await second.undo()).toMatchObject({ kind: 'succeeded' });
@@ -186,11 +193,11 @@ describe('Create', () => {
   });
 
   it('reports why a CRD is never served', async () => {
-    const { definition } = aKind('taken');
-    const other = structuredClone(definition);
+    const { definition: crd } = buildCrdAndObject('taken');
+    const other = structuredClone(crd);
     other.metadata.name = `others.${other.spec.group}`;
     other.spec.names.plural = 'others';
-    const action = life('Create', `${JSON.stringify(definition)}\n---\n${JSON.stringify(other)}`);
+    const action = resourceAction('Create', `${JSON.stringify(crd)}\n---\n${JSON.stringify(other)}`);
     expect(await action.run()).toMatchObject({
       kind: 'failed',
       reason: 'NotServed',
@@ -200,7 +207,7 @@ describe('Create', () => {
   });
 
   it('accepts a namespace and its contents in any order, and expands a List [S3.45]', async () => {
-    const namespace = `${bench.namespace}-inner`;
+    const namespace = `${testEnv.namespace}-inner`;
     const list = {
       apiVersion: 'v1',
       kind: 'List',
@@ -209,16 +216,16 @@ describe('Create', () => {
         { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
       ],
     };
-    const action = life('Create', JSON.stringify(list));
+    const action = resourceAction('Create', JSON.stringify(list));
     expect(await action.run()).toMatchObject({ kind: 'succeeded', outputs: { created: { length: 2 } } });
-    await bench.kube.delete({ apiVersion: 'v1', kind: 'Namespace', name: namespace });
+    await testEnv.kube.delete({ apiVersion: 'v1', kind: 'Namespace', name: namespace });
   });
 });
 
 /** Builds a CRD that is unique to this test, and an object of that kind. */
-function aKind(prefix: string) {
-  const group = `${prefix}-${bench.namespace.slice(-8)}.example.org`;
-  const definition = {
+function buildCrdAndObject(prefix: string) {
+  const group = `${prefix}-${testEnv.namespace.slice(-8)}.example.org`;
+  const crd = {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
     metadata: { name: `things.${group}` },
@@ -231,7 +238,7 @@ function aKind(prefix: string) {
       ],
     },
   };
-  return { definition, thing: { apiVersion: `${group}/v1`, kind: 'Thing', metadata: { name: 'one' } } };
+  return { definition: crd, thing: { apiVersion: `${group}/v1`, kind: 'Thing', metadata: { name: 'one' } } };
 }
 
 describe('schema validation', () => {
@@ -296,7 +303,7 @@ describe('schema validation', () => {
       if (operation === 'Patch' || operation === 'Replace') {
         await put('typed', { password: 'hunter2-canary' }).catch(() => undefined);
       }
-      const action = life(operation, manifest, more);
+      const action = resourceAction(operation, manifest, more);
       await action.capture();
       const result = await action.run();
       expect(result).toMatchObject({
@@ -312,14 +319,17 @@ describe('schema validation', () => {
   it('drops unknown fields with fieldValidation: Warn, and never blocks an undo [S3.50]', async () => {
     const lenient = { fieldValidation: 'Warn' as const };
     const manifest = JSON.stringify({ ...JSON.parse(configMap('lenient', { a: '1' })), dta: {} });
-    const action = life('Create', manifest, lenient);
+    const action = resourceAction('Create', manifest, lenient);
     expect(await action.run()).toMatchObject({ kind: 'succeeded' });
     expect((await get('lenient'))?.data).toEqual({ a: '1' });
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
   });
 
   it('explains a conflict caused by a uid or resourceVersion in the manifest', async () => {
-    const action = life('Apply', deployment('pinned', {}, { uid: 'aaaa-bbb', resourceVersion: '1' }));
+    const action = resourceAction(
+      'Apply',
+      deployment('pinned', {}, { uid: 'aaaa-bbb', resourceVersion: '1' }),
+    );
     await action.capture();
     expect(await action.run()).toMatchObject({
       kind: 'failed',
@@ -344,17 +354,23 @@ describe('bad input', () => {
     ['an empty manifest', '# nothing', 'InvalidManifest'],
     ['a duplicate object', `${configMap('twice', {})}\n---\n${configMap('twice', {})}`, 'InvalidManifest'],
   ])('rejects %s', async (_name, manifest, reason) => {
-    expect(await life('Create', manifest).run()).toMatchObject({ kind: 'failed', reason, effect: 'None' });
+    expect(await resourceAction('Create', manifest).run()).toMatchObject({
+      kind: 'failed',
+      reason,
+      effect: 'None',
+    });
   });
 
   it('rejects invalid YAML and unknown operations', async () => {
-    await expect(life('Create', 'a: [').run()).rejects.toThrow(/line 1/);
-    expect(await life('Upsert', configMap('x', {})).run()).toMatchObject({ reason: 'InvalidOperation' });
+    await expect(resourceAction('Create', 'a: [').run()).rejects.toThrow(/line 1/);
+    expect(await resourceAction('Upsert', configMap('x', {})).run()).toMatchObject({
+      reason: 'InvalidOperation',
+    });
   });
 
   it('fails as Forbidden on a 403 [S3.6]', async () => {
-    const nobody = bench.kube.as({ user: `system:serviceaccount:${bench.namespace}:nobody` });
-    const action = life('Create', configMap('forbidden', {}), {}, { kube: nobody });
+    const nobody = testEnv.kube.as({ user: `system:serviceaccount:${testEnv.namespace}:nobody` });
+    const action = resourceAction('Create', configMap('forbidden', {}), {}, { kube: nobody });
     expect(await action.run()).toMatchObject({ kind: 'failed', reason: 'Forbidden', effect: 'None' });
     expect(await get('forbidden')).toBeUndefined();
   });
@@ -362,7 +378,7 @@ describe('bad input', () => {
 
 describe('Apply', () => {
   it('creates a missing object and deletes it on undo', async () => {
-    const action = life('Apply', configMap('applied', { a: '1' }));
+    const action = resourceAction('Apply', configMap('applied', { a: '1' }));
     await action.capture();
     const result = await action.run();
     expect(result).toMatchObject({
@@ -376,7 +392,7 @@ describe('Apply', () => {
 
   it('takes ownership of fields, reports their previous manager, and restores them [S3.15] [S3.45] [S3.48]', async () => {
     await put('shared', { a: 'theirs', b: 'kept' });
-    const action = life('Apply', configMap('shared', { a: 'ours', c: 'new' }));
+    const action = resourceAction('Apply', configMap('shared', { a: 'ours', c: 'new' }));
     await action.capture();
     const result = await action.run();
     expect(result).toMatchObject({
@@ -401,7 +417,7 @@ describe('Apply', () => {
 
   it('respects ownership with force: false [S3.45] [S3.48]', async () => {
     await put('owned', { a: 'theirs' });
-    const action = life('Apply', configMap('owned', { a: 'ours' }), { force: false });
+    const action = resourceAction('Apply', configMap('owned', { a: 'ours' }), { force: false });
     await action.capture();
     expect(await action.run()).toMatchObject({
       kind: 'failed',
@@ -413,10 +429,10 @@ describe('Apply', () => {
   });
 
   it('keeps the fields that another action has applied [S3.46]', async () => {
-    const first = life('Apply', configMap('shared-out', { a: '1' }));
+    const first = resourceAction('Apply', configMap('shared-out', { a: '1' }));
     await first.capture();
     await first.run();
-    const second = life('Apply', configMap('shared-out', { b: '2' }));
+    const second = resourceAction('Apply', configMap('shared-out', { b: '2' }));
     await second.capture();
     const result = await second.run();
     expect(result).toMatchObject({ kind: 'succeeded' });
@@ -426,11 +442,11 @@ describe('Apply', () => {
   });
 
   it('takes over fields applied by earlier releases without removing any [S3.47]', async () => {
-    const key = { apiVersion: 'v1', kind: 'ConfigMap', namespace: bench.namespace, name: 'inherited' };
+    const key = { apiVersion: 'v1', kind: 'ConfigMap', namespace: testEnv.namespace, name: 'inherited' };
     const { apiVersion, kind, ...metadata } = key;
     const before = { apiVersion, kind, metadata, data: { a: '1', b: '1' } };
-    await bench.kube.patch(key, before, { kind: 'apply', fieldManager: 'drover', force: true });
-    const action = life('Apply', configMap('inherited', { a: '2' }), { force: false });
+    await testEnv.kube.patch(key, before, { kind: 'apply', fieldManager: 'drover', force: true });
+    const action = resourceAction('Apply', configMap('inherited', { a: '2' }), { force: false });
     await action.capture();
     const result = await action.run();
     expect(result).toMatchObject({ kind: 'succeeded' });
@@ -441,17 +457,17 @@ describe('Apply', () => {
   });
 
   it('conflicts with another Drover action, and names that action when forced [S3.48]', async () => {
-    const first = life('Apply', configMap('rivals', { a: '1' }), {}, { name: 'first' });
+    const first = resourceAction('Apply', configMap('rivals', { a: '1' }), {}, { name: 'first' });
     await first.capture();
     await first.run();
-    const polite = life('Apply', configMap('rivals', { a: '2' }), { force: false });
+    const polite = resourceAction('Apply', configMap('rivals', { a: '2' }), { force: false });
     await polite.capture();
     expect(await polite.run()).toMatchObject({
       kind: 'failed',
       reason: 'Conflict',
       message: matching(/"drover\/plan\/first\/[0-9a-f]{12}" owns data\.a, and force is false/),
     });
-    const forced = life('Apply', configMap('rivals', { a: '2' }), { force: true });
+    const forced = resourceAction('Apply', configMap('rivals', { a: '2' }), { force: true });
     await forced.capture();
     expect(await forced.run()).toMatchObject({
       kind: 'succeeded',
@@ -463,18 +479,19 @@ describe('Apply', () => {
 
   it('keeps one managedFields entry per action across repeated runs and undos [S3.46]', async () => {
     await put('often', { a: 'theirs', kept: '1' });
-    const one = (name: string, data: Record<string, string>): Life =>
-      life('Apply', configMap('often', data), {}, { name });
+    const one = (name: string, data: Record<string, string>): ActionDriver =>
+      resourceAction('Apply', configMap('often', data), {}, { name });
     const seen: string[][] = [];
     for (let run = 0; run < 6; run += 1) {
-      const lives = [one('often-1', { a: `${run}`, b: '1' }), one('often-2', { a: 'x', c: `${run}` })];
-      for (const action of lives) {
+      const actions = [one('often-1', { a: `${run}`, b: '1' }), one('often-2', { a: 'x', c: `${run}` })];
+      for (const action of actions) {
         await action.capture();
         expect(await action.run()).toMatchObject({ kind: 'succeeded' });
       }
       const { managedFields = [] } = (await get('often'))?.metadata ?? {};
       seen.push(managedFields.map(({ manager, operation }) => `${manager} ${operation}`).sort());
-      for (const action of lives.reverse()) expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
+      for (const action of actions.reverse())
+        expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
       expect((await get('often'))?.data).toEqual({ a: 'theirs', kept: '1' });
     }
     const last = seen.at(-1) ?? [];
@@ -486,10 +503,10 @@ describe('Apply', () => {
 
   it('reports previously applied fields that it removes, and restores them [S3.47]', async () => {
     const name = 'narrows';
-    const first = life('Apply', configMap('narrowed', { a: '1', b: '1' }), {}, { name });
+    const first = resourceAction('Apply', configMap('narrowed', { a: '1', b: '1' }), {}, { name });
     await first.capture();
     await first.run();
-    const second = life('Apply', configMap('narrowed', { a: '2' }), {}, { name });
+    const second = resourceAction('Apply', configMap('narrowed', { a: '2' }), {}, { name });
     await second.capture();
     expect(await second.run()).toMatchObject({
       kind: 'succeeded',
@@ -504,7 +521,7 @@ describe('Apply', () => {
 
   it('does not overwrite a later change to the same field on undo [S3.16]', async () => {
     await put('contested', { a: 'before' });
-    const action = life('Apply', configMap('contested', { a: 'ours' }));
+    const action = resourceAction('Apply', configMap('contested', { a: 'ours' }));
     await action.capture();
     await action.run();
     await edit('contested', { data: { a: 'later' } });
@@ -518,7 +535,7 @@ describe('Apply', () => {
 
   it('restores after an attempt that recorded no result [S3.13]', async () => {
     await put('silent', { a: 'before', b: 'b' });
-    const action = life('Apply', configMap('silent', { a: 'ours' }));
+    const action = resourceAction('Apply', configMap('silent', { a: 'ours' }));
     await action.capture();
     await action.run();
     expect(await action.settle()).toMatchObject({ kind: 'succeeded' });
@@ -526,10 +543,10 @@ describe('Apply', () => {
     const secret = {
       apiVersion: 'v1',
       kind: 'Secret',
-      namespace: bench.namespace,
+      namespace: testEnv.namespace,
       name: action.prior()?.name ?? '',
     };
-    await bench.kube.patch(secret, { data: { 'after.json': null } }, { kind: 'merge' });
+    await testEnv.kube.patch(secret, { data: { 'after.json': null } }, { kind: 'merge' });
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
     expect((await get('silent'))?.data).toEqual({ a: 'before', b: 'b' });
   });
@@ -538,7 +555,7 @@ describe('Apply', () => {
 describe('Patch', () => {
   it('sends only the given fields, and restores them on undo [S3.49]', async () => {
     await put('patched', { a: '1', b: '2' });
-    const action = life(
+    const action = resourceAction(
       'Patch',
       JSON.stringify({
         apiVersion: 'v1',
@@ -556,17 +573,17 @@ describe('Patch', () => {
 
   it('reports the list items that a merge patch drops, and keeps them with a strategic patch [S3.51]', async () => {
     const name = 'listed';
-    const key = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: bench.namespace, name };
+    const key = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: testEnv.namespace, name };
     const web = {
       name: 'web',
       image: 'web:1',
       env: [{ name: 'A', value: '1' }],
       ports: [{ containerPort: 80 }],
     };
-    await bench.kube.create({
+    await testEnv.kube.create({
       apiVersion: 'apps/v1',
       kind: 'Deployment',
-      metadata: { name, namespace: bench.namespace },
+      metadata: { name, namespace: testEnv.namespace },
       spec: {
         replicas: 0,
         selector: { matchLabels: { app: name } },
@@ -577,15 +594,15 @@ describe('Patch', () => {
       },
     });
     const containers = async (): Promise<{ name: string; image: string; env?: unknown }[]> =>
-      (await bench.kube.get<{ spec: { template: { spec: { containers: never } } } }>(key))?.spec.template.spec
-        .containers ?? [];
+      (await testEnv.kube.get<{ spec: { template: { spec: { containers: never } } } }>(key))?.spec.template
+        .spec.containers ?? [];
     const manifest = JSON.stringify({
       apiVersion: 'apps/v1',
       kind: 'Deployment',
       metadata: { name },
       spec: { template: { spec: { containers: [{ name: 'web', image: 'web:2' }] } } },
     });
-    const strategic = life('Patch', manifest, { patchType: 'strategic' });
+    const strategic = resourceAction('Patch', manifest, { patchType: 'strategic' });
     await strategic.capture();
     const kept = await strategic.run();
     expect(kept).toMatchObject({ kind: 'succeeded' });
@@ -593,7 +610,7 @@ describe('Patch', () => {
     expect(await containers()).toMatchObject([{ image: 'web:2', env: web.env }, { name: 'sidecar' }]);
     expect(await strategic.undo()).toMatchObject({ kind: 'succeeded' });
     expect(await containers()).toMatchObject([{ image: 'web:1', env: web.env }, { name: 'sidecar' }]);
-    const merge = life('Patch', manifest);
+    const merge = resourceAction('Patch', manifest);
     await merge.capture();
     expect(await merge.run()).toMatchObject({
       kind: 'succeeded',
@@ -605,28 +622,31 @@ describe('Patch', () => {
   });
 
   it('restores fields that the API server removed as a side effect of the patch [S3.17]', async () => {
-    const key = { apiVersion: 'v1', kind: 'Service', namespace: bench.namespace, name: 'moved' };
-    const before = await bench.kube.create<KubeObject>({
+    const key = { apiVersion: 'v1', kind: 'Service', namespace: testEnv.namespace, name: 'moved' };
+    const before = await testEnv.kube.create<KubeObject>({
       apiVersion: 'v1',
       kind: 'Service',
-      metadata: { name: 'moved', namespace: bench.namespace },
+      metadata: { name: 'moved', namespace: testEnv.namespace },
       spec: { type: 'NodePort', ports: [{ port: 80 }] },
     });
     const spec = { type: 'ExternalName', externalName: 'site-b.example.org' };
     const { apiVersion, kind } = key;
-    const action = life('Patch', JSON.stringify({ apiVersion, kind, metadata: { name: 'moved' }, spec }));
+    const action = resourceAction(
+      'Patch',
+      JSON.stringify({ apiVersion, kind, metadata: { name: 'moved' }, spec }),
+    );
     await action.capture();
     expect(await action.run()).toMatchObject({ kind: 'succeeded' });
-    expect((await bench.kube.get(key))?.spec).not.toHaveProperty('clusterIP');
+    expect((await testEnv.kube.get(key))?.spec).not.toHaveProperty('clusterIP');
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
-    expect((await bench.kube.get(key))?.spec).toEqual(before.spec);
+    expect((await testEnv.kube.get(key))?.spec).toEqual(before.spec);
   });
 
   it('reports that custom resources do not support strategic merge patch', async () => {
-    const { definition, thing } = aKind('plain');
-    const made = life('Create', `${JSON.stringify(definition)}\n---\n${JSON.stringify(thing)}`);
+    const { definition: crd, thing } = buildCrdAndObject('plain');
+    const made = resourceAction('Create', `${JSON.stringify(crd)}\n---\n${JSON.stringify(thing)}`);
     await made.run();
-    const action = life('Patch', JSON.stringify(thing), { patchType: 'strategic' });
+    const action = resourceAction('Patch', JSON.stringify(thing), { patchType: 'strategic' });
     await action.capture();
     expect(await action.run()).toMatchObject({
       kind: 'failed',
@@ -637,7 +657,7 @@ describe('Patch', () => {
   });
 
   it('fails when there is nothing to patch', async () => {
-    const action = life('Patch', configMap('nowhere', { a: '1' }));
+    const action = resourceAction('Patch', configMap('nowhere', { a: '1' }));
     await action.capture();
     expect(await action.run()).toMatchObject({ kind: 'failed', reason: 'NotFound', effect: 'None' });
   });
@@ -646,7 +666,7 @@ describe('Patch', () => {
 describe('Replace', () => {
   it('replaces the whole object, keeps its finalizers, and restores it on undo', async () => {
     await put('replaced', { a: '1', b: '2' }, { labels: { l: '1' }, finalizers: ['example.org/keep'] });
-    const action = life('Replace', configMap('replaced', { c: '3' }));
+    const action = resourceAction('Replace', configMap('replaced', { c: '3' }));
     await action.capture();
     expect(await action.run()).toMatchObject({ kind: 'succeeded' });
     const now = await get('replaced');
@@ -660,27 +680,27 @@ describe('Replace', () => {
   });
 
   it('keeps the address of a Service', async () => {
-    const key = { apiVersion: 'v1', kind: 'Service', namespace: bench.namespace, name: 'svc' };
+    const key = { apiVersion: 'v1', kind: 'Service', namespace: testEnv.namespace, name: 'svc' };
     const service = {
       apiVersion: 'v1',
       kind: 'Service',
-      metadata: { name: 'svc', namespace: bench.namespace },
+      metadata: { name: 'svc', namespace: testEnv.namespace },
       spec: { ports: [{ port: 80 }] },
     };
-    const before = await bench.kube.create<{ spec: { clusterIP: string } }>(service);
-    const action = life('Replace', JSON.stringify({ ...service, spec: { ports: [{ port: 81 }] } }));
+    const before = await testEnv.kube.create<{ spec: { clusterIP: string } }>(service);
+    const action = resourceAction('Replace', JSON.stringify({ ...service, spec: { ports: [{ port: 81 }] } }));
     await action.capture();
     expect(await action.run()).toMatchObject({ kind: 'succeeded' });
-    const after = await bench.kube.get<{ spec: { clusterIP: string; ports: unknown[] } }>(key);
+    const after = await testEnv.kube.get<{ spec: { clusterIP: string; ports: unknown[] } }>(key);
     expect(after?.spec).toMatchObject({ clusterIP: before.spec.clusterIP, ports: [{ port: 81 }] });
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
-    expect(await bench.kube.get(key)).toMatchObject({ spec: { ports: [{ port: 80 }] } });
+    expect(await testEnv.kube.get(key)).toMatchObject({ spec: { ports: [{ port: 80 }] } });
   });
 });
 
 describe('Delete', () => {
   it('succeeds if the object does not exist, and has nothing to undo [S3.52]', async () => {
-    const action = life('Delete', configMap('never', {}));
+    const action = resourceAction('Delete', configMap('never', {}));
     await action.capture();
     expect(await action.run()).toMatchObject({ kind: 'succeeded' });
     expect(await action.undo()).toMatchObject({ kind: 'skipped' });
@@ -688,7 +708,7 @@ describe('Delete', () => {
 
   it('deletes the object, and recreates it on undo', async () => {
     await put('doomed', { a: '1' }, { labels: { l: '1' } });
-    const action = life('Delete', configMap('doomed', {}));
+    const action = resourceAction('Delete', configMap('doomed', {}));
     await action.capture();
     expect(await action.run()).toMatchObject({ kind: 'succeeded' });
     expect(await get('doomed')).toBeUndefined();
@@ -706,7 +726,7 @@ describe('Delete', () => {
 
   it('does not touch an object that was recreated later, on retry or on undo [S3.52]', async () => {
     await put('reborn', { a: '1' });
-    const action = life('Delete', configMap('reborn', {}));
+    const action = resourceAction('Delete', configMap('reborn', {}));
     await action.capture();
     await action.run();
     await put('reborn', { a: 'theirs' });
@@ -720,7 +740,7 @@ describe('Delete', () => {
 
   it('waits a bounded time for finalizers and lists them [S3.52]', async () => {
     await put('stuck', {}, { finalizers: ['example.org/hold'] });
-    const action = life('Delete', configMap('stuck', {}));
+    const action = resourceAction('Delete', configMap('stuck', {}));
     await action.capture();
     expect(await action.run()).toMatchObject({
       kind: 'failed',
@@ -739,26 +759,26 @@ describe('Delete', () => {
 describe('an account with minimal permissions', () => {
   it('may delete and wait without list and watch', async () => {
     const rbac = 'rbac.authorization.k8s.io';
-    await bench.kube.create({
+    await testEnv.kube.create({
       apiVersion: `${rbac}/v1`,
       kind: 'Role',
-      metadata: { name: 'deleter', namespace: bench.namespace },
+      metadata: { name: 'deleter', namespace: testEnv.namespace },
       rules: [{ apiGroups: [''], resources: ['configmaps'], verbs: ['get', 'delete'] }],
     });
-    await bench.kube.create({
+    await testEnv.kube.create({
       apiVersion: `${rbac}/v1`,
       kind: 'RoleBinding',
-      metadata: { name: 'deleter', namespace: bench.namespace },
+      metadata: { name: 'deleter', namespace: testEnv.namespace },
       roleRef: { apiGroup: rbac, kind: 'Role', name: 'deleter' },
       subjects: [{ apiGroup: rbac, kind: 'User', name: 'deleter' }],
     });
     await put('slow', {}, { finalizers: ['example.org/hold'] });
     const patient = createKubernetesResourceHandler({ finalizerWaitMs: 10_000 });
-    const action = startLife(
-      bench,
+    const action = createActionDriver(
+      testEnv,
       patient,
       { type: 'KubernetesResource', resource: { operation: 'Delete', manifest: configMap('slow', {}) } },
-      { kube: bench.kube.as({ user: 'deleter' }) },
+      { kube: testEnv.kube.as({ user: 'deleter' }) },
     );
     await action.capture();
     setTimeout(() => void edit('slow', { metadata: { finalizers: null } }), 500);
@@ -769,7 +789,7 @@ describe('an account with minimal permissions', () => {
 
 describe('interruption', () => {
   it('keeps the outputs of the completed part [S3.13]', async () => {
-    const action = life('Create', `${configMap('cut-1', {})}\n---\n${configMap('cut-2', {})}`);
+    const action = resourceAction('Create', `${configMap('cut-1', {})}\n---\n${configMap('cut-2', {})}`);
     const controller = new AbortController();
     let effects = 0;
     const result = await handler.run(
@@ -799,7 +819,7 @@ describe('interruption', () => {
     const noise = Array.from({ length: 500_000 }, () => Math.random().toString(36)[2] ?? '').join('');
     await put('large-1', { a: noise });
     await put('large-2', { a: noise.split('').reverse().join('') });
-    const one = life('Delete', configMap('large-1', {}));
+    const one = resourceAction('Delete', configMap('large-1', {}));
     await one.capture();
     expect(one.prior()?.key).toBe('prior.json.gz');
     await one.run();
@@ -808,7 +828,7 @@ describe('interruption', () => {
     await put('large-3', { a: noise.slice(0, 400_000).toUpperCase() });
     await put('large-4', { a: noise.slice(100_000).split('').reverse().join('') });
     const names = ['large-1', 'large-2', 'large-3', 'large-4'];
-    const many = life('Delete', names.map((name) => configMap(name, {})).join('\n---\n'));
+    const many = resourceAction('Delete', names.map((name) => configMap(name, {})).join('\n---\n'));
     await expect(many.capture()).rejects.toThrow(/PriorStateTooLarge.*900 KiB/);
     expect(await get('large-1')).toBeDefined();
   });

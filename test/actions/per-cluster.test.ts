@@ -2,13 +2,13 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { pollUntilEqual } from '../support/poll-expect.js';
 import { createSubscriptionHandler } from '../../activities/plan/actions/clusternet/subscription.js';
-import { perCluster } from '../../activities/plan/actions/clusternet/subscription-clusters.js';
+import { withPerClusterMode } from '../../activities/plan/actions/clusternet/subscription-clusters.js';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import { containing, openBench, startLife } from '../support/attempts.js';
-import type { Bench } from '../support/attempts.js';
-import { heal, kill, mend } from '../support/parts.js';
+import { containing, openActionTestEnvironment, createActionDriver } from '../support/attempts.js';
+import type { ActionTestEnvironment } from '../support/attempts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
 import { servers } from '../support/servers.js';
 import { APPS, openSites } from '../support/sites.js';
 import type { Sites } from '../support/sites.js';
@@ -17,19 +17,22 @@ import type { Stack } from '../support/stack.js';
 
 let stack: Stack;
 let sites: Sites;
-let bench: Bench;
+let testEnv: ActionTestEnvironment;
 beforeAll(async () => {
-  [stack, bench] = await Promise.all([openStack('clusters'), openBench(servers.kubeconfig)]);
+  [stack, testEnv] = await Promise.all([
+    openStack('clusters'),
+    openActionTestEnvironment(servers.kubeconfig),
+  ]);
   sites = await openSites(stack.kube, { sites: ['a', 'b', 'c'], feeds: ['web', 'shop'] });
 });
-afterEach(mend);
+afterEach(repairStack);
 afterAll(async () => {
   await sites.close();
-  await bench.close();
+  await testEnv.close();
   await stack.close();
 });
 
-const roll = (
+const rollout = (
   name: string,
   more: Partial<Action> = {},
   block: Record<string, unknown> = {},
@@ -64,12 +67,12 @@ const phases = (execution: DRPlanExecution, action = 0): string[] =>
     ({ cluster, phase, reason }) =>
       `${cluster.split('site-').at(-1) ?? ''} ${phase}${reason === undefined ? '' : ` ${reason}`}`,
   );
-const shown = (execution: DRPlanExecution, expected: string[], action = 0) =>
+const untilPhases = (execution: DRPlanExecution, expected: string[], action = 0) =>
   stack.until(execution, (now) => phases(now, action).join() === expected.join());
 
 describe('a Subscription per cluster', () => {
   it('is created for each cluster, reports the state of each, and is removed everywhere by a revert [S3.42]', async () => {
-    await stack.simplePlan('each', [roll('each')]);
+    await stack.simplePlan('each', [rollout('each')]);
     const execution = await stack.ended(await stack.execute('each'));
     expect(execution.status?.phase).toBe('Succeeded');
     expect(phases(execution)).toEqual(['a Succeeded', 'b Succeeded', 'c Succeeded']);
@@ -108,14 +111,14 @@ describe('a Subscription per cluster', () => {
     { tags: ['nightly'] },
     async () => {
       await sites.fail('b', 'image cannot be pulled');
-      await stack.simplePlan('killed', [roll('killed', { maxConcurrentClusters: 1 })]);
+      await stack.simplePlan('killed', [rollout('killed', { maxConcurrentClusters: 1 })]);
       const execution = await stack.execute('killed');
-      await shown(execution, ['a Succeeded', 'b Running', 'c Pending']);
+      await untilPhases(execution, ['a Succeeded', 'b Running', 'c Pending']);
       await pollUntilEqual(async () => (await uidOf('killed', 'b')) !== undefined, true);
       const before = [await uidOf('killed', 'a'), await uidOf('killed', 'b')];
       await kill('worker');
       await sites.fail('b', null);
-      await heal();
+      await restartDeadComponents();
       const ended = await stack.ended(execution);
       expect(ended.status?.phase).toBe('Succeeded');
       expect([await uidOf('killed', 'a'), await uidOf('killed', 'b')]).toEqual(before);
@@ -131,9 +134,9 @@ describe('a Subscription per cluster', () => {
 
   it('stops the rollout when canceled, and a revert undoes the clusters that had started [S3.43]', async () => {
     await sites.fail('b', 'image cannot be pulled');
-    await stack.simplePlan('stopped', [roll('stopped', { maxConcurrentClusters: 1 })]);
+    await stack.simplePlan('stopped', [rollout('stopped', { maxConcurrentClusters: 1 })]);
     const execution = await stack.execute('stopped');
-    await shown(execution, ['a Succeeded', 'b Running', 'c Pending']);
+    await untilPhases(execution, ['a Succeeded', 'b Running', 'c Pending']);
     await pollUntilEqual(async () => (await uidOf('stopped', 'b')) !== undefined, true);
     await stack.kube.patch(
       {
@@ -160,11 +163,11 @@ describe('a Subscription per cluster', () => {
     await sites.add('d');
     await sites.fail('a', 'image cannot be pulled');
     await stack.simplePlan('changed', [
-      roll('changed', { maxConcurrentClusters: 1 }, {}, ['a', 'd', 'e']),
-      roll('after', { maxConcurrentClusters: 1 }, {}, ['a', 'd', 'e']),
+      rollout('changed', { maxConcurrentClusters: 1 }, {}, ['a', 'd', 'e']),
+      rollout('after', { maxConcurrentClusters: 1 }, {}, ['a', 'd', 'e']),
     ]);
     const execution = await stack.execute('changed');
-    await shown(execution, ['a Running', 'd Pending']);
+    await untilPhases(execution, ['a Running', 'd Pending']);
     await sites.remove('d');
     await sites.add('e');
     await sites.fail('a', null);
@@ -177,12 +180,12 @@ describe('a Subscription per cluster', () => {
   });
 
   it('is deleted for every cluster, and recreated by a revert [S3.42]', async () => {
-    await stack.simplePlan('kept', [roll('kept', {}, {}, ['a', 'b'])]);
+    await stack.simplePlan('kept', [rollout('kept', {}, {}, ['a', 'b'])]);
     await stack.ended(await stack.execute('kept'));
     const old = await uidOf('kept', 'a');
     await stack.simplePlan('removal', [
       {
-        ...roll('kept'),
+        ...rollout('kept'),
         subscription: { name: 'kept', operation: 'Delete' },
       },
     ]);
@@ -205,12 +208,12 @@ describe('a Subscription per cluster', () => {
 });
 
 describe('one cluster of several', () => {
-  const handler = perCluster(createSubscriptionHandler({ finalizerWaitMs: 10_000 }));
+  const handler = withPerClusterMode(createSubscriptionHandler({ finalizerWaitMs: 10_000 }));
 
   it('does not adopt a Subscription with the same name that is not its own [S3.42]', async () => {
-    const { name: _, ...action } = roll('taken');
-    const life = startLife(bench, handler, action);
-    const attempt = life.attempt();
+    const { name: _, ...action } = rollout('taken');
+    const lifecycle = createActionDriver(testEnv, handler, action);
+    const attempt = lifecycle.attempt();
     const { at } = attempt.task;
     const part = {
       ...attempt,
@@ -223,7 +226,7 @@ describe('one cluster of several', () => {
     await stack.kube.create({
       apiVersion: APPS,
       kind: 'Subscription',
-      metadata: { name: childName('taken', 'a'), namespace: bench.namespace },
+      metadata: { name: childName('taken', 'a'), namespace: testEnv.namespace },
       spec: { feeds: [sites.feed('shop')], subscribers: [{ clusterAffinity: sites.affinity('b') }] },
     });
     expect(await handler.run(part)).toMatchObject({
@@ -231,11 +234,11 @@ describe('one cluster of several', () => {
       reason: 'AlreadyExists',
       effect: 'None',
     });
-    expect((await child('taken', 'a', bench.namespace))?.spec.feeds).toEqual([sites.feed('shop')]);
+    expect((await child('taken', 'a', testEnv.namespace))?.spec.feeds).toEqual([sites.feed('shop')]);
     await stack.kube.delete({
       apiVersion: APPS,
       kind: 'Subscription',
-      namespace: bench.namespace,
+      namespace: testEnv.namespace,
       name: childName('taken', 'a'),
     });
   });
@@ -243,9 +246,9 @@ describe('one cluster of several', () => {
   it('stops waiting when its cluster is removed', async () => {
     await sites.add('f');
     await sites.fail('f', 'image cannot be pulled');
-    const { name: _, ...action } = roll('lost');
-    const life = startLife(bench, handler, action);
-    const attempt = life.attempt();
+    const { name: _, ...action } = rollout('lost');
+    const lifecycle = createActionDriver(testEnv, handler, action);
+    const attempt = lifecycle.attempt();
     const { at } = attempt.task;
     const running = handler.run({
       ...attempt,
@@ -256,7 +259,7 @@ describe('one cluster of several', () => {
       },
     });
     await pollUntilEqual(
-      async () => (await child('lost', 'f', bench.namespace))?.metadata.uid !== undefined,
+      async () => (await child('lost', 'f', testEnv.namespace))?.metadata.uid !== undefined,
       true,
     );
     await sites.remove('f');

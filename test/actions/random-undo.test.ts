@@ -4,24 +4,30 @@
  */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { diceOf } from '../fuzz/dice.js';
+import { createDice } from '../fuzz/dice.js';
 import type { Dice } from '../fuzz/dice.js';
-import { dataOf, faultOf, storyOf, tell, THINGS } from '../fuzz/undo/story.js';
-import type { Kind } from '../fuzz/undo/story.js';
-import { openBench } from '../support/attempts.js';
-import type { Bench } from '../support/attempts.js';
+import {
+  generateDataField,
+  describeUndoFailure,
+  generateUndoScenario,
+  runUndoScenario,
+  THINGS,
+} from '../fuzz/undo/story.js';
+import type { UndoFuzzKind } from '../fuzz/undo/story.js';
+import { openActionTestEnvironment } from '../support/attempts.js';
+import type { ActionTestEnvironment } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
 import { poll } from '../support/stack.js';
 
-const { DROVER_FUZZ_CASES: asked, DROVER_FUZZ_SEED: seed = '6' } = process.env;
+const { DROVER_FUZZ_CASES: requestedCases, DROVER_FUZZ_SEED: seed = '6' } = process.env;
 
-let bench: Bench;
-let things: Kind;
+let testEnv: ActionTestEnvironment;
+let things: UndoFuzzKind;
 beforeAll(async () => {
-  bench = await openBench(servers.kubeconfig);
-  const group = `${bench.namespace}.example.org`;
+  testEnv = await openActionTestEnvironment(servers.kubeconfig);
+  const group = `${testEnv.namespace}.example.org`;
   const anything = { 'x-kubernetes-preserve-unknown-fields': true };
-  await bench.kube.create({
+  await testEnv.kube.create({
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
     metadata: { name: `things.${group}` },
@@ -58,26 +64,26 @@ beforeAll(async () => {
   const identity = { apiVersion: `${group}/v1`, kind: 'Thing' };
   things = { ...THINGS, identity };
   await poll(
-    () => bench.kube.resolve(identity.apiVersion, identity.kind, { anew: true }).catch(() => undefined),
+    () => testEnv.kube.resolve(identity.apiVersion, identity.kind, { refresh: true }).catch(() => undefined),
     (found) => found !== undefined,
   );
 });
 afterAll(async () => {
-  await bench.kube.delete({
+  await testEnv.kube.delete({
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
-    name: `things.${bench.namespace}.example.org`,
+    name: `things.${testEnv.namespace}.example.org`,
   });
-  await bench.close();
+  await testEnv.close();
 });
 
-const configMaps: Kind = {
+const configMaps: UndoFuzzKind = {
   identity: { apiVersion: 'v1', kind: 'ConfigMap' },
-  fields: dataOf,
+  fields: generateDataField,
   isBuiltIn: true,
 };
 /** The API server allocates addresses and ports, and releases them when the type changes. */
-const services: Kind = {
+const services: UndoFuzzKind = {
   identity: { apiVersion: 'v1', kind: 'Service' },
   isBuiltIn: true,
   fields(dice: Dice) {
@@ -96,7 +102,7 @@ const services: Kind = {
   },
 };
 
-it.each<[string, () => Kind, number]>([
+it.each<[string, () => UndoFuzzKind, number]>([
   ['ConfigMap', () => configMaps, 8],
   ['Service', () => services, 8],
   ['custom resource', () => things, 8],
@@ -106,16 +112,16 @@ it.each<[string, () => Kind, number]>([
   let steps = 0;
   await fc.assert(
     fc.asyncProperty(fc.gen(), async (g) => {
-      const story = storyOf(diceOf(g), kind, 4);
+      const sequence = generateUndoScenario(createDice(g), kind, 4);
       const name = `${what.toLowerCase().replaceAll(' ', '-')}-${(number += 1)}`;
-      const told = await tell(story, { bench, kind, name });
-      steps += told.results.filter((result) => result.kind === 'succeeded').length;
-      const fault = faultOf(told);
-      if (fault !== undefined) throw new Error(`${fault}\n${JSON.stringify(story)}`);
+      const outcome = await runUndoScenario(sequence, { env: testEnv, kind, name });
+      steps += outcome.results.filter((result) => result.kind === 'succeeded').length;
+      const fault = describeUndoFailure(outcome);
+      if (fault !== undefined) throw new Error(`${fault}\n${JSON.stringify(sequence)}`);
       // Each Service uses a cluster IP, and only a few hundred are available.
-      await bench.kube.delete({ ...kind.identity, namespace: bench.namespace, name });
+      await testEnv.kube.delete({ ...kind.identity, namespace: testEnv.namespace, name });
     }),
-    { numRuns: Number(asked ?? cases), seed: Number(seed) },
+    { numRuns: Number(requestedCases ?? cases), seed: Number(seed) },
   );
   expect(steps).toBeGreaterThan(cases);
 });

@@ -18,29 +18,29 @@ import { down, up } from '../../local/index.js';
 import type { UpOptions, UpResult } from '../../local/index.js';
 import { taskQueues } from '../../workflows/core/contract.js';
 import type { ActionOutcome, ActionTask } from '../../workflows/plan/contract-tasks.js';
-import { connect, openBench } from '../support/attempts.js';
-import type { Bench } from '../support/attempts.js';
+import { connect, openActionTestEnvironment } from '../support/attempts.js';
+import type { ActionTestEnvironment } from '../support/attempts.js';
 import type { oneAction } from '../support/one-action.js';
-import { ownSealer, sealTask } from '../support/seals.js';
+import { createRandomKeySealer, sealTask } from '../support/seals.js';
 import { servers } from '../support/servers.js';
 import { startWorkers } from '../support/workers.js';
 import type { StartedWorkers } from '../support/workers.js';
 
 const cluster = `target-${randomUUID().slice(0, 8)}`;
 const taskQueue = taskQueues(cluster).worker;
-const sealer = ownSealer();
+const sealer = createRandomKeySealer();
 const SECRET = 'site-b';
-let bench: Bench;
+let testEnv: ActionTestEnvironment;
 let options: UpOptions;
 let second: UpResult;
 /** An admin client for the second cluster. */
-let there: KubeClient;
+let targetKube: KubeClient;
 let native: NativeConnection;
 let client: Client;
 let workers: StartedWorkers;
 
 beforeAll(async () => {
-  bench = await openBench(servers.kubeconfig);
+  testEnv = await openActionTestEnvironment(servers.kubeconfig);
   options = {
     dataDir: await mkdtemp(join(tmpdir(), 'drover-second-')),
     ephemeral: true,
@@ -51,8 +51,8 @@ beforeAll(async () => {
     progress: () => undefined,
   };
   second = await up(options);
-  there = connect(second.kubeconfig);
-  await there.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: bench.namespace } });
+  targetKube = connect(second.kubeconfig);
+  await targetKube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: testEnv.namespace } });
   await secret(SECRET, await readFile(second.kubeconfig, 'utf8'));
 
   const logger = new DefaultLogger('ERROR');
@@ -71,9 +71,9 @@ beforeAll(async () => {
       logger,
     }),
     activities: createActivities({
-      kube: bench.kube,
+      kube: testEnv.kube,
       sealer,
-      egress: createEgressPolicy({ allowLoopback: true, apiServers: [bench.kube.server] }),
+      egress: createEgressPolicy({ allowLoopback: true, apiServers: [testEnv.kube.server] }),
       log: pino({ level: 'silent' }),
       notes: { send: () => undefined },
       controllerIdentity: true,
@@ -86,14 +86,14 @@ afterAll(async () => {
   await native?.close();
   await down(options);
   await rm(options.dataDir, { recursive: true, force: true });
-  await bench.close();
+  await testEnv.close();
 });
 
 const secret = (name: string, kubeconfig: string): Promise<KubeObject> =>
-  bench.kube.create({
+  testEnv.kube.create({
     apiVersion: 'v1',
     kind: 'Secret',
-    metadata: { name, namespace: bench.namespace },
+    metadata: { name, namespace: testEnv.namespace },
     data: { kubeconfig: Buffer.from(kubeconfig).toString('base64') },
   });
 
@@ -127,7 +127,7 @@ async function start(
         task: sealTask(
           sealer,
           {
-            run: { ...bench.run, cluster },
+            run: { ...testEnv.run, cluster },
             at,
             direction: undo === undefined ? 'forward' : 'undo',
             round: 0,
@@ -149,9 +149,9 @@ async function start(
 }
 
 const configMap = (name: string) =>
-  `{apiVersion: v1, kind: ConfigMap, metadata: {name: ${name}, namespace: ${bench.namespace}}}`;
+  `{apiVersion: v1, kind: ConfigMap, metadata: {name: ${name}, namespace: ${testEnv.namespace}}}`;
 const find = (kube: KubeClient, kind: string, name: string, apiVersion = 'v1') =>
-  kube.get({ apiVersion, kind, namespace: bench.namespace, name });
+  kube.get({ apiVersion, kind, namespace: testEnv.namespace, name });
 
 function statusOf(outcome: ActionOutcome): ActionStatus {
   const { phase, round } = outcome;
@@ -175,19 +175,19 @@ describe('actions with a target', () => {
     const made = await start({ type: 'KubernetesResource', resource: { manifest: configMap('one') } });
     const outcome = await made.result();
     expect(outcome).toMatchObject({ phase: 'Succeeded', retryCount: 0 });
-    expect(await find(there, 'ConfigMap', 'one')).toBeDefined();
-    expect(await find(bench.kube, 'ConfigMap', 'one')).toBeUndefined();
+    expect(await find(targetKube, 'ConfigMap', 'one')).toBeDefined();
+    expect(await find(testEnv.kube, 'ConfigMap', 'one')).toBeUndefined();
 
     const undone = await start(
       { type: 'KubernetesResource', resource: { manifest: configMap('one') } },
       { at: made.at, forward: statusOf(outcome) },
     );
     expect(await undone.result()).toMatchObject({ phase: 'Succeeded' });
-    expect(await find(there, 'ConfigMap', 'one')).toBeUndefined();
+    expect(await find(targetKube, 'ConfigMap', 'one')).toBeUndefined();
   });
 
   it('are retried while the cluster is down, name the cluster, and succeed once it is back [S3.54]', async () => {
-    const heal = killServer();
+    const restart = killServer();
     const action = await start({ type: 'KubernetesResource', resource: { manifest: configMap('two') } });
     let message = '';
     await poll(async () => {
@@ -196,13 +196,13 @@ describe('actions with a target', () => {
       return message.includes('cannot be reached');
     });
     expect(message).toContain(
-      `Kubernetes API of cluster \\"drover\\" from Secret ${bench.namespace}/${SECRET} (${second.endpoints.kubernetes}) cannot be reached`,
+      `Kubernetes API of cluster \\"drover\\" from Secret ${testEnv.namespace}/${SECRET} (${second.endpoints.kubernetes}) cannot be reached`,
     );
-    await heal();
+    await restart();
     const outcome = await action.result();
     expect(outcome).toMatchObject({ phase: 'Succeeded' });
     expect(outcome.retryCount).toBeGreaterThan(0);
-    expect(await find(there, 'ConfigMap', 'two')).toBeDefined();
+    expect(await find(targetKube, 'ConfigMap', 'two')).toBeDefined();
   });
 
   it('find their Job again after the cluster restarts', { tags: ['nightly'] }, async () => {
@@ -212,16 +212,17 @@ describe('actions with a target', () => {
     };
     const action = await start({
       type: 'Job',
-      job: { namespace: bench.namespace, template: { spec: { backoffLimit: 0, template: pod } } },
+      job: { namespace: testEnv.namespace, template: { spec: { backoffLimit: 0, template: pod } } },
     });
-    const jobs = () => there.list({ apiVersion: 'batch/v1', kind: 'Job' }, { namespace: bench.namespace });
+    const jobs = () =>
+      targetKube.list({ apiVersion: 'batch/v1', kind: 'Job' }, { namespace: testEnv.namespace });
     await poll(async () => (await jobs()).items.length === 1);
     await killServer()();
     expect(await action.result()).toMatchObject({ phase: 'Succeeded' });
     expect((await jobs()).items).toHaveLength(1);
-    const here = await bench.kube.list(
+    const here = await testEnv.kube.list(
       { apiVersion: 'batch/v1', kind: 'Job' },
-      { namespace: bench.namespace },
+      { namespace: testEnv.namespace },
     );
     expect(here.items).toEqual([]);
   });

@@ -3,32 +3,32 @@ import { createWaitHandler } from '../../activities/plan/actions/wait/wait.js';
 import { createWatchPool } from '../../activities/plan/objects/watch-pool.js';
 import type { WaitAction } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import { openBench, startLife } from '../support/attempts.js';
-import type { Bench } from '../support/attempts.js';
+import { openActionTestEnvironment, createActionDriver } from '../support/attempts.js';
+import type { ActionTestEnvironment } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
 
 const waitHandler = createWaitHandler(createWatchPool());
 
-let bench: Bench;
+let testEnv: ActionTestEnvironment;
 beforeAll(async () => {
-  bench = await openBench(servers.kubeconfig);
+  testEnv = await openActionTestEnvironment(servers.kubeconfig);
 });
-afterAll(() => bench.close());
+afterAll(() => testEnv.close());
 
-const key = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', namespace: bench.namespace, name });
+const key = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', namespace: testEnv.namespace, name });
 const write = (name: string, data: Record<string, string>): Promise<KubeObject> =>
-  bench.kube.create({
+  testEnv.kube.create({
     apiVersion: 'v1',
     kind: 'ConfigMap',
-    metadata: { name, namespace: bench.namespace },
+    metadata: { name, namespace: testEnv.namespace },
     data,
   });
 const patch = (name: string, data: Record<string, string>) =>
-  bench.kube.patch(key(name), { data }, { kind: 'merge' });
+  testEnv.kube.patch(key(name), { data }, { kind: 'merge' });
 
 const wait = (name: string, rest: Partial<WaitAction>, timeoutMs = 20_000) =>
-  startLife(
-    bench,
+  createActionDriver(
+    testEnv,
     waitHandler,
     {
       type: 'Wait',
@@ -47,12 +47,12 @@ describe('a wait for an object', () => {
     await patch('one', { state: 'ready' });
     expect(await appears).toMatchObject({
       kind: 'succeeded',
-      message: `ConfigMap ${bench.namespace}/one: object.data.state == "ready"`,
+      message: `ConfigMap ${testEnv.namespace}/one: object.data.state == "ready"`,
     });
-    const goes = wait('one', { condition: 'object == null' }).run();
+    const disappears = wait('one', { condition: 'object == null' }).run();
     await pause(200);
-    await bench.kube.delete(key('one'));
-    expect(await goes).toMatchObject({ kind: 'succeeded' });
+    await testEnv.kube.delete(key('one'));
+    expect(await disappears).toMatchObject({ kind: 'succeeded' });
   });
 
   it('compares the value at a JSONPath', async () => {
@@ -68,7 +68,7 @@ describe('a wait for an object', () => {
     expect(await wait('three', { jsonPath: '.data.state', value: 'yes' }, 1000).run()).toMatchObject({
       kind: 'failed',
       reason: 'Timeout',
-      message: `ConfigMap ${bench.namespace}/three did not meet the condition within 1s: .data.state is "yes" (it is "no")`,
+      message: `ConfigMap ${testEnv.namespace}/three did not meet the condition within 1s: .data.state is "yes" (it is "no")`,
       effect: 'None',
     });
     expect(await wait('four', { condition: 'object.data.x == "1"' }, 1000).run()).toMatchObject({
@@ -80,12 +80,12 @@ describe('a wait for an object', () => {
 
   it('stops immediately on cancellation', async () => {
     const controller = new AbortController();
-    const life = wait('five', { condition: 'object != null' });
-    const running = waitHandler.run(life.attempt({ signal: controller.signal }));
+    const lifecycle = wait('five', { condition: 'object != null' });
+    const running = waitHandler.run(lifecycle.attempt({ signal: controller.signal }));
     await pause(500);
-    const asked = Date.now();
+    const cancelledAt = Date.now();
     controller.abort('cancelled');
     expect(await running).toMatchObject({ kind: 'interrupted', effect: 'None' });
-    expect(Date.now() - asked).toBeLessThan(10_000);
+    expect(Date.now() - cancelledAt).toBeLessThan(10_000);
   });
 });

@@ -30,7 +30,7 @@ const actionOf = ({ status }: DRPlanExecution) =>
   status?.stageStatuses?.[0]?.workflowExecutions?.[0]?.actionStatuses?.[0];
 
 /** Executes a plan as alice and waits until its approval is pending. */
-async function waiting(approval: Partial<ApprovalAction>): Promise<DRPlanExecution> {
+async function startAwaitingApproval(approval: Partial<ApprovalAction>): Promise<DRPlanExecution> {
   const name = unique('approval');
   await stack.simplePlan(name, [
     {
@@ -51,7 +51,10 @@ async function waiting(approval: Partial<ApprovalAction>): Promise<DRPlanExecuti
 }
 
 it('counts distinct verified approvers other than the requester, then continues [S3.57]', async () => {
-  const execution = await waiting({ quorum: 2, approvers: { users: ['alice', 'bob'], groups: ['ops'] } });
+  const execution = await startAwaitingApproval({
+    quorum: 2,
+    approvers: { users: ['alice', 'bob'], groups: ['ops'] },
+  });
   expect(actionOf(await stack.get(execution))?.message).toBe(
     `waiting for approval (0/2): run ${execution.metadata.name}?`,
   );
@@ -97,7 +100,7 @@ it('counts distinct verified approvers other than the requester, then continues 
 });
 
 it("fails with reason Rejected and the approver's comment [S3.57]", async () => {
-  const execution = await waiting({});
+  const execution = await startAwaitingApproval({});
   await annotate(execution, 'bob', { [reject]: 'not before noon' });
   const ended = await stack.ended(execution);
   expect(ended.status?.phase).toBe('Failed');
@@ -109,7 +112,7 @@ it("fails with reason Rejected and the approver's comment [S3.57]", async () => 
 });
 
 it("accepts an approval from the CLI as the kubeconfig's user", async () => {
-  const execution = await waiting({ approvers: { users: ['drover:admin'] } });
+  const execution = await startAwaitingApproval({ approvers: { users: ['drover:admin'] } });
   const run = (...args: string[]) =>
     promisify(execFile)(
       process.execPath,
@@ -131,9 +134,9 @@ it("accepts an approval from the CLI as the kubeconfig's user", async () => {
 });
 
 it('lets a pending approval expire or be cancelled [S3.57]', async () => {
-  const expiring = await waiting({ timeout: '2s' });
+  const expiring = await startAwaitingApproval({ timeout: '2s' });
   expect(actionOf(await stack.ended(expiring))).toMatchObject({ phase: 'Failed', reason: 'ApprovalExpired' });
-  const cancelled = await waiting({});
+  const cancelled = await startAwaitingApproval({});
   await annotate(cancelled, 'alice', { [ANNOTATIONS.cancel]: 'true' });
   expect((await stack.ended(cancelled)).status?.phase).toBe('Cancelled');
 });

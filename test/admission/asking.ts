@@ -1,13 +1,13 @@
 /** Sends requests to the API server and exposes the warnings in its responses. */
 import { request } from 'undici';
 import { GROUP, VERSION } from '../../api/core/group.js';
-import { drKind } from '../../api/plan/kinds.js';
+import { getDrKindDescriptor } from '../../api/plan/kinds.js';
 import type { DrKind } from '../../api/plan/kind-names.js';
 import { loadKubeConfig } from '../../kube/config.js';
-import { endpointOf } from '../../kube/kubeconfig-client.js';
+import { createKubeconfigEndpoint } from '../../kube/kubeconfig-client.js';
 import { servers } from '../support/servers.js';
 
-export interface Asked {
+export interface SubmitResult {
   status: number;
   message: string;
   warnings: string[];
@@ -15,17 +15,17 @@ export interface Asked {
 }
 
 /** Creates an object, or updates it if it has a resourceVersion, and returns the API server's response. */
-export async function ask(
+export async function submitObject(
   namespace: string,
   kind: DrKind,
   name: string,
   spec: unknown,
   options: { metadata?: object; dryRun?: boolean } = {},
-): Promise<Asked> {
-  const endpoint = endpointOf(loadKubeConfig({ file: servers.kubeconfig }));
+): Promise<SubmitResult> {
+  const endpoint = createKubeconfigEndpoint(loadKubeConfig({ file: servers.kubeconfig }));
   const { headers, dispatcher } = await endpoint.authenticate(false);
   const isUpdate = options.metadata !== undefined && 'resourceVersion' in options.metadata;
-  const { plural, scope } = drKind(kind);
+  const { plural, scope } = getDrKindDescriptor(kind);
   const within = scope === 'Namespaced' ? { namespace } : {};
   const path = `/apis/${GROUP}/${VERSION}/${scope === 'Namespaced' ? `namespaces/${namespace}/` : ''}${plural}`;
   const url = `${endpoint.server}${path}${isUpdate ? `/${name}` : ''}${options.dryRun === true ? '?dryRun=All' : ''}`;
@@ -40,7 +40,10 @@ export async function ask(
     }),
     ...(dispatcher !== undefined && { dispatcher }),
   });
-  const body = (await response.body.json()) as { message?: string; details?: { causes?: Asked['causes'] } };
+  const body = (await response.body.json()) as {
+    message?: string;
+    details?: { causes?: SubmitResult['causes'] };
+  };
   const { warning = [] } = response.headers;
   return {
     status: response.statusCode,

@@ -7,21 +7,21 @@ import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import type { Kind } from '../../api/core/group.js';
 import { findServingBridge } from '../../client/cli/core/serving-bridge.js';
-import { lookup } from '../../local/index.js';
+import { lookupPrograms } from '../../local/index.js';
 import { drover } from '../support/drover.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { heal, kill, mend } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
 
 let stack: Stack;
 let recorder: Recorder;
 beforeAll(async () => {
   [stack, recorder] = await Promise.all([openStack('away'), startRecorder()]);
 });
-afterEach(mend);
+afterEach(repairStack);
 afterAll(async () => {
   await recorder.close();
   await stack.close();
@@ -78,27 +78,27 @@ it('rejects creates but allows everything else while the bridge is down, and rec
   expect(await stack.kube.delete(key('DRPlan', spare))).toBe(true);
   expect(await stack.kube.delete(key('DRWorkflow', spare))).toBe(true);
 
-  await heal();
+  await restartDeadComponents();
   const ended = await stack.ended(execution);
   expect(['Cancelled', 'Succeeded']).toContain(ended.status?.phase);
   await stack.simplePlan(unique('back'), [http('a', 'http://x/')]);
 });
 
 it('deletes a namespace while the bridge is down [S5.56]', { tags: ['nightly'] }, async () => {
-  const going = await openStack('away-going');
-  await going.simplePlan('p', [http('a', 'http://x/')]);
+  const terminating = await openStack('away-going');
+  await terminating.simplePlan('p', [http('a', 'http://x/')]);
   await kill('bridge');
-  await going.close();
+  await terminating.close();
   const gone = await poll(
-    () => stack.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: going.namespace }),
+    () => stack.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: terminating.namespace }),
     (namespace) => namespace === undefined,
   );
   expect(gone).toBeUndefined();
-  await heal();
+  await restartDeadComponents();
 });
 
 it('shows a rejection message unchanged in kubectl', async () => {
-  const { found } = await lookup(['kubectl'], process.env);
+  const { found } = await lookupPrograms(['kubectl'], process.env);
   const manifest = JSON.stringify({
     apiVersion: API_VERSION,
     kind: 'DRWorkflow',

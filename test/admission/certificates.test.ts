@@ -4,15 +4,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ownCertificates, TLS_SECRET } from '../../crd-bridge/webhook/certificate-source.js';
+import {
+  createSelfSignedCertificateSource,
+  TLS_SECRET,
+} from '../../crd-bridge/webhook/certificate-source.js';
 import type { Endpoints } from '../../local/endpoints.js';
 import { dataPaths } from '../../local/paths.js';
 import { readState } from '../../local/state.js';
-import { issueCertificate, makeAuthority } from '../../runtime/x509.js';
+import { issueCertificate, createCertificateAuthority } from '../../runtime/x509.js';
 import { servers } from '../support/servers.js';
 import { http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { heal } from '../support/parts.js';
+import { restartDeadComponents } from '../support/parts.js';
 
 let stack: Stack;
 beforeAll(async () => {
@@ -28,7 +31,7 @@ async function restart(environment: Record<string, string> = {}): Promise<void> 
   const { pids } = JSON.parse(await readFile(join(servers.dataDir, 'endpoints.json'), 'utf8')) as Endpoints;
   if (pids.bridge !== null) process.kill(pids.bridge, 'SIGKILL');
   await stack.kube.delete(secretKey);
-  await heal(environment);
+  await restartDeadComponents(environment);
 }
 
 const secretKey = { apiVersion: 'v1', kind: 'Secret', namespace: 'drover-system', name: TLS_SECRET };
@@ -45,12 +48,17 @@ async function secret(): Promise<Secret> {
 it('shares one certificate among replicas that start at the same time', async () => {
   const lifetimes = { servingMs: 3_600_000, authorityMs: 36_000_000 };
   const sources = Array.from({ length: 5 }, () =>
-    ownCertificates({ kube: stack.kube, namespace: stack.namespace, hosts: ['127.0.0.1'], lifetimes }),
+    createSelfSignedCertificateSource({
+      kube: stack.kube,
+      namespace: stack.namespace,
+      hosts: ['127.0.0.1'],
+      lifetimes,
+    }),
   );
   const served = await Promise.all(sources.map((source) => source.read()));
   expect(new Set(served.map(({ cert }) => cert)).size).toBe(1);
   // One replica finds the certificate due for renewal, and the others pick up the renewed one.
-  const late = ownCertificates({
+  const late = createSelfSignedCertificateSource({
     kube: stack.kube,
     namespace: stack.namespace,
     hosts: ['127.0.0.1'],
@@ -83,27 +91,27 @@ it(
       }
     })();
     const certificates = new Set<string | undefined>();
-    const seen = (wanted: number): Promise<unknown> =>
+    const waitForCertificates = (wanted: number): Promise<unknown> =>
       poll(
         async () => certificates.add((await secret()).data['tls.crt']),
         (all) => all.size >= wanted,
       );
-    await seen(2);
-    const authorities = async (): Promise<number> =>
+    await waitForCertificates(2);
+    const countCas = async (): Promise<number> =>
       Buffer.from((await secret()).data['ca.crt'] ?? '', 'base64')
         .toString()
         .split('BEGIN').length - 1;
-    expect(await authorities()).toBe(1);
+    expect(await countCas()).toBe(1);
     // A CA whose key is lost is replaced with a new one.
     await stack.kube.patch(secretKey, { data: { 'ca.key': '' } }, { kind: 'merge' });
-    await poll(authorities, (count) => count === 2);
-    await seen(4);
+    await poll(countCas, (count) => count === 2);
+    await waitForCertificates(4);
     await stack.kube.delete(secretKey);
     await poll(
       () => stack.kube.get(secretKey),
       (found) => found !== undefined,
     );
-    await seen(6);
+    await waitForCertificates(6);
     stop.abort();
     await load;
     expect(failures).toEqual([]);
@@ -139,9 +147,9 @@ it(
       notBefore: new Date(Date.now() - 60_000),
       notAfter: new Date(Date.now() + ms),
     });
-    const authority = await makeAuthority('of a test', validFor(3_600_000));
+    const ca = await createCertificateAuthority('of a test', validFor(3_600_000));
     const provide = async (ms: number): Promise<void> => {
-      const { cert, key } = await issueCertificate(authority, {
+      const { cert, key } = await issueCertificate(ca, {
         commonName: 'webhook',
         hosts: ['127.0.0.1'],
         usage: ['server'],
@@ -150,7 +158,7 @@ it(
       await writeFile(files.DROVER_WEBHOOK_CERT, cert);
       await writeFile(files.DROVER_WEBHOOK_KEY, key);
     };
-    await writeFile(files.DROVER_WEBHOOK_CA, authority.cert);
+    await writeFile(files.DROVER_WEBHOOK_CA, ca.cert);
     await provide(30_000);
     await restart(files);
     const port = (await readState(dataPaths(servers.dataDir).state))?.ports.bridgeHealth;

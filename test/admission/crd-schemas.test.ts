@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import type { Action, DRWorkflow } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import { ask } from './asking.js';
+import { submitObject } from './asking.js';
 import { openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
@@ -44,7 +44,9 @@ describe('the DRWorkflow CRD', () => {
       { parameters: [{ name: 'op', default: 'Apply' }], actions: [write('{{ .params.op }}')] },
     ],
   ])('accepts %s [S1.8]', async (_, spec) => {
-    expect(await ask(stack.namespace, 'DRWorkflow', unique('wide'), spec)).toMatchObject({ status: 201 });
+    expect(await submitObject(stack.namespace, 'DRWorkflow', unique('wide'), spec)).toMatchObject({
+      status: 201,
+    });
   });
 
   it.each<[string, object, RegExp]>([
@@ -69,7 +71,7 @@ describe('the DRWorkflow CRD', () => {
       /executor\.type: Unsupported value: "Tekton"/,
     ],
   ])('rejects unknown %s without the webhook, and lists the supported values', async (_, spec, message) => {
-    const asked = await ask(unreviewed.namespace, 'DRWorkflow', unique('narrow'), spec);
+    const asked = await submitObject(unreviewed.namespace, 'DRWorkflow', unique('narrow'), spec);
     expect(asked.status).toBe(422);
     expect(asked.message).toMatch(message);
   });
@@ -107,7 +109,7 @@ describe('the DRWorkflow CRD', () => {
     const { apiVersion, kind, metadata } = stored;
     await poll(
       () =>
-        unreviewed.kube.resolve(apiVersion, kind, { anew: true }).then(
+        unreviewed.kube.resolve(apiVersion, kind, { refresh: true }).then(
           () => true,
           () => false,
         ),
@@ -153,7 +155,7 @@ describe('the DRWorkflow CRD', () => {
 });
 
 describe('a workflow that uses an undeclared parameter', () => {
-  const phaseOf = (name: string, phase: string): Promise<DRWorkflow | undefined> =>
+  const waitForPhase = (name: string, phase: string): Promise<DRWorkflow | undefined> =>
     poll(
       () =>
         stack.kube.get<DRWorkflow>({
@@ -169,14 +171,14 @@ describe('a workflow that uses an undeclared parameter', () => {
     const name = unique('open');
     const action = http({}, { url: 'https://gslb.example/{{ .params.site }}' });
     await stack.workflow(name, { actions: [action] });
-    const invalid = await phaseOf(name, 'Invalid');
+    const invalid = await waitForPhase(name, 'Invalid');
     expect(invalid?.status?.conditions?.[0]).toMatchObject({
       reason: 'UndeclaredParameter',
       message: expect.stringContaining('and no plan supplies') as string,
     });
     const stages = [{ name: 's', workflows: [{ workflowRef: { name } }] }];
     await stack.plan(name, { stages, globalParams: [{ name: 'site', value: 'b' }] });
-    const ready = await phaseOf(name, 'Ready');
+    const ready = await waitForPhase(name, 'Ready');
     expect(ready?.status?.conditions?.[0]).toMatchObject({ reason: 'ValidWithWarnings' });
     await stack.kube.delete({
       apiVersion: 'dr.bkbcs.tencent.com/v1alpha1',
@@ -184,6 +186,6 @@ describe('a workflow that uses an undeclared parameter', () => {
       namespace: stack.namespace,
       name,
     });
-    await phaseOf(name, 'Invalid');
+    await waitForPhase(name, 'Invalid');
   });
 });

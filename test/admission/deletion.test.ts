@@ -48,14 +48,14 @@ it('rejects deleting a plan that has a running execution [S5.37]', async () => {
 });
 
 it('deletes a namespace that has objects in use and running executions [S5.38]', async () => {
-  const going = await openStack('going');
+  const terminating = await openStack('going');
   const name = unique('gone');
-  await going.simplePlan(name, [http('a', `${recorder.url}/${name}?delay=30000`)]);
-  const execution = await going.execute(name);
-  await going.until(execution, (now) => now.status?.phase === 'Running');
-  await going.close();
+  await terminating.simplePlan(name, [http('a', `${recorder.url}/${name}?delay=30000`)]);
+  const execution = await terminating.execute(name);
+  await terminating.until(execution, (now) => now.status?.phase === 'Running');
+  await terminating.close();
   const gone = await poll(
-    () => stack.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: going.namespace }),
+    () => stack.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: terminating.namespace }),
     (namespace) => namespace === undefined,
   );
   expect(gone).toBeUndefined();

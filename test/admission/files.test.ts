@@ -9,7 +9,7 @@ import { createStyle } from '../../client/cli/core/render/style.js';
 import { servers } from '../support/servers.js';
 import { http, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { ask } from './asking.js';
+import { submitObject } from './asking.js';
 
 let stack: Stack;
 /** A namespace without admission, for objects as bcs-drplan-controller left them. */
@@ -95,12 +95,12 @@ describe('validate', () => {
     ['DRPlanExecution', 'that is a revert without a target', { planRef: 'ready', operationType: 'Revert' }],
   ])('agrees with admission on a %s %s', async (kind, _, spec) => {
     const name = 'asked-for';
-    const asked = await ask(stack.namespace, kind, name, spec, { dryRun: true });
+    const response = await submitObject(stack.namespace, kind, name, spec, { dryRun: true });
     const file = join(folder, 'object.json');
     await writeFile(file, JSON.stringify({ apiVersion: API_VERSION, kind, metadata: { name }, spec }));
-    const said = await drover('validate', file, '--cluster', '-n', stack.namespace);
-    expect([201, 403, 422]).toContain(asked.status);
-    expect(said.code, `${said.out}\n${asked.message}`).toBe(asked.status === 201 ? 0 : 1);
+    const result = await drover('validate', file, '--cluster', '-n', stack.namespace);
+    expect([201, 403, 422]).toContain(response.status);
+    expect(result.code, `${result.out}\n${response.message}`).toBe(response.status === 201 ? 0 : 1);
   });
 });
 

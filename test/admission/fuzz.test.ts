@@ -10,9 +10,9 @@ import type { Kind } from '../../api/core/group.js';
 import type { DRPlan, DRWorkflow } from '../../api/plan/types.js';
 import { condition, http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { diceOf } from '../fuzz/dice.js';
-import { legalStory } from '../fuzz/model.js';
-import { ask } from './asking.js';
+import { createDice } from '../fuzz/dice.js';
+import { generateValidScenario } from '../fuzz/model.js';
+import { submitObject } from './asking.js';
 
 const numRuns = Number(process.env.DROVER_FUZZ_CASES ?? 150);
 const seed = Number(process.env.DROVER_FUZZ_SEED ?? 20);
@@ -157,12 +157,12 @@ const planSpec = fc.record({
  * Checks that an admitted object does not become Invalid, except for the `excused` reasons, which a later object can
  * resolve.
  */
-async function holds(kind: Kind, spec: unknown, excused: readonly string[]): Promise<'in' | 'out'> {
+async function checkAdmission(kind: Kind, spec: unknown, excused: readonly string[]): Promise<'in' | 'out'> {
   const id = unique('f');
-  const asked = await ask(stack.namespace, kind, id, spec);
-  if (asked.status !== 201) {
-    expect([400, 422]).toContain(asked.status);
-    expect(asked.message).not.toMatch(/failed calling webhook|no response within/);
+  const response = await submitObject(stack.namespace, kind, id, spec);
+  if (response.status !== 201) {
+    expect([400, 422]).toContain(response.status);
+    expect(response.message).not.toMatch(/failed calling webhook|no response within/);
     return 'out';
   }
   const key = { apiVersion: API_VERSION, kind, namespace: stack.namespace, name: id };
@@ -188,7 +188,7 @@ it(
           planSpec.map((spec) => ['DRPlan', spec] as const),
         ),
         async ([kind, spec]) => {
-          count[await holds(kind, spec, ['WorkflowNotFound', 'UndeclaredParameter'])] += 1;
+          count[await checkAdmission(kind, spec, ['WorkflowNotFound', 'UndeclaredParameter'])] += 1;
         },
       ),
       { numRuns, seed },
@@ -205,32 +205,34 @@ it(
   async () => {
     await fc.assert(
       fc.asyncProperty(fc.gen(), async (g) => {
-        const story = legalStory(diceOf(g));
+        const story = generateValidScenario(createDice(g));
         // Give each scenario unique names, so that its plans do not resolve another scenario's workflows.
         const suffix = unique('s');
         const text = JSON.stringify(story)
           .replaceAll(/"name":"(w\d|outer)"/g, `"name":"$1-${suffix}"`)
           .replaceAll('"namespace":"ns"', `"namespace":"${stack.namespace}"`)
           .replaceAll('"namespace":"other"', `"namespace":"${stack.namespace}"`);
-        const { workflows, plans, acts } = JSON.parse(
+        const { workflows, plans, executions } = JSON.parse(
           text.replaceAll('"plan":{"name":"q"}', `"plan":{"name":"q-${suffix}"}`),
         ) as typeof story;
         for (const { name: id, spec } of workflows) {
-          expect(await ask(stack.namespace, 'DRWorkflow', id, spec)).toMatchObject({
+          expect(await submitObject(stack.namespace, 'DRWorkflow', id, spec)).toMatchObject({
             message: '',
             status: 201,
           });
         }
         for (const { name: id, spec } of plans) {
-          expect(await ask(stack.namespace, 'DRPlan', `${id}-${suffix}`, spec)).toMatchObject({
+          expect(await submitObject(stack.namespace, 'DRPlan', `${id}-${suffix}`, spec)).toMatchObject({
             message: '',
             status: 201,
           });
         }
-        const run = { ...(acts[0]?.spec as object), planRef: `p-${suffix}` };
+        const run = { ...(executions[0]?.spec as object), planRef: `p-${suffix}` };
         // Use a dry run, because these plans must not execute.
-        const asked = await ask(stack.namespace, 'DRPlanExecution', `e-${suffix}`, run, { dryRun: true });
-        expect(asked).toMatchObject({ message: '', status: 201 });
+        const response = await submitObject(stack.namespace, 'DRPlanExecution', `e-${suffix}`, run, {
+          dryRun: true,
+        });
+        expect(response).toMatchObject({ message: '', status: 201 });
       }),
       { numRuns: 40, seed, endOnFailure: true },
     );

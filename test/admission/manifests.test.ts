@@ -4,8 +4,8 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { KINDS } from '../../api/kinds.js';
 import { TLS_SECRET } from '../../crd-bridge/webhook/certificate-source.js';
-import { renew } from '../../crd-bridge/webhook/certificates.js';
-import { foreignRegistration } from '../../crd-bridge/webhook/registration.js';
+import { renewCertificates } from '../../crd-bridge/webhook/certificates.js';
+import { createCaInjectingRegistration } from '../../crd-bridge/webhook/registration.js';
 import type { WebhookConfiguration } from '../../crd-bridge/webhook/configuration.js';
 import { SEAL_SECRET } from '../../kube/seal-secret.js';
 import type { KubeObject } from '../../kube/object.js';
@@ -98,12 +98,12 @@ it('injects the CA bundle into externally managed configurations and changes not
   const before = await stack.kube.get<WebhookConfiguration>(key);
   const bundle = Buffer.from(before?.webhooks[0]?.clientConfig.caBundle ?? '', 'base64').toString();
   // Keep the current CAs trusted, so that the bridge that all tests share keeps working.
-  const { material } = await renew(undefined, {
+  const { material } = await renewCertificates(undefined, {
     hosts: ['x'],
     now: new Date(),
     lifetimes: { authorityMs: 3_600_000, servingMs: 3_600_000 },
   });
-  const registration = foreignRegistration(stack.kube, {
+  const registration = createCaInjectingRegistration(stack.kube, {
     reach: { kind: 'url', url: servers.endpoints.kubernetes },
     kinds: KINDS,
     account: () => Promise.resolve('nobody'),

@@ -3,13 +3,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEgressPolicy } from '../../activities/core/egress.js';
 import { preflight } from '../../activities/plan/preflight/preflight.js';
 import { policyFor } from '../../api/plan/policy.js';
-import { faultsIn, shapesIn } from '../../api/core/shape.js';
+import { findShapeMismatches, buildShapes } from '../../api/core/shape.js';
 import { takeSnapshot } from '../../api/plan/snapshot/snapshot.js';
 import type { Action, DRPlan } from '../../api/plan/types.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 import { createOpenApi } from '../../kube/openapi.js';
-import { ask } from './asking.js';
+import { submitObject } from './asking.js';
 import { connect } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
 import { actionAt, openStack, unique } from '../support/stack.js';
@@ -70,17 +70,18 @@ const definitionOf = (group: string) => ({
 });
 
 describe('admission', () => {
-  const send = (...actions: Action[]) => ask(stack.namespace, 'DRWorkflow', unique('checked'), { actions });
+  const send = (...actions: Action[]) =>
+    submitObject(stack.namespace, 'DRWorkflow', unique('checked'), { actions });
 
   it('rejects unknown fields of known kinds and suggests the closest name [S3.50]', async () => {
-    const asked = await send(
+    const response = await send(
       act('create', 'Create', configMap('a', { dta: {} })),
       act('patch', 'Patch', configMap('a', { datas: {} })),
       act('apply', 'Apply', deployment('d', { replica: 3, ...withContainers({ name: 'c', imag: 'x' }) })),
       act('unknown', 'Apply', { apiVersion: 'example.org/v1', kind: 'Thing', metadata: { name: 't' }, x: 1 }),
     );
-    expect(asked.status).toBe(422);
-    expect(asked.causes.map(({ field }) => field)).toEqual([
+    expect(response.status).toBe(422);
+    expect(response.causes.map(({ field }) => field)).toEqual([
       'spec.actions[0].resource.manifest',
       'spec.actions[1].resource.manifest',
       'spec.actions[2].resource.manifest',
@@ -92,15 +93,15 @@ describe('admission', () => {
       'spec.replica is not a field of Deployment (apps/v1); did you mean replicas?',
       'spec.template.spec.containers[0].imag is not a field',
     ]) {
-      expect(asked.message).toContain(text);
+      expect(response.message).toContain(text);
     }
   });
 
   it('only warns about unknown fields with fieldValidation Warn, but still rejects a non-string annotation', async () => {
     const lenient = { fieldValidation: 'Warn' as const };
-    const asked = await send(act('create', 'Create', configMap('a', { dta: {} }), lenient));
-    expect(asked.status).toBe(201);
-    expect(asked.warnings).toEqual([expect.stringContaining('dta is not a field of ConfigMap')]);
+    const response = await send(act('create', 'Create', configMap('a', { dta: {} }), lenient));
+    expect(response.status).toBe(201);
+    expect(response.warnings).toEqual([expect.stringContaining('dta is not a field of ConfigMap')]);
     const norway = { ...configMap('a'), metadata: { name: 'a', annotations: { enabled: true } } };
     const refused = await send(act('create', 'Create', norway, lenient));
     expect(refused.status).toBe(422);
@@ -146,19 +147,19 @@ describe('admission', () => {
     const stages = [{ name: 's', workflows: [{ workflowRef: { name } }] }];
     const globalParams = [{ name: 'site', value }];
     const execution = { planRef: name, operationType: 'Execute', params: globalParams };
-    const asked = [
-      await ask(stack.namespace, 'DRWorkflow', name, { parameters, actions }),
-      await ask(stack.namespace, 'DRPlan', name, { stages, globalParams }),
-      await ask(stack.namespace, 'DRPlanExecution', name, execution, { dryRun: true }),
+    const response = [
+      await submitObject(stack.namespace, 'DRWorkflow', name, { parameters, actions }),
+      await submitObject(stack.namespace, 'DRPlan', name, { stages, globalParams }),
+      await submitObject(stack.namespace, 'DRPlanExecution', name, execution, { dryRun: true }),
     ];
-    expect(asked).toMatchObject(asked.map(() => ({ status: 201, warnings: [warning] })));
+    expect(response).toMatchObject(response.map(() => ({ status: 201, warnings: [warning] })));
   });
 
   it('warns about a merge patch that replaces a list of named items [S3.51]', async () => {
     const patch = deployment('d', withContainers({ name: 'web', image: 'web:2' }));
-    const asked = await send(act('patch', 'Patch', patch));
-    expect(asked.status).toBe(201);
-    expect(asked.warnings).toEqual([
+    const response = await send(act('patch', 'Patch', patch));
+    expect(response.status).toBe(201);
+    expect(response.warnings).toEqual([
       expect.stringContaining('spec.template.spec.containers replaces the whole list'),
     ]);
     expect((await send(act('patch', 'Patch', patch, { patchType: 'strategic' }))).warnings).toEqual([]);
@@ -166,7 +167,7 @@ describe('admission', () => {
 
   it('finds no errors in the objects that the API server stores', async () => {
     const kube = connect(servers.kubeconfig);
-    const openApi = createOpenApi(kube, shapesIn);
+    const openApi = createOpenApi(kube, buildShapes);
     const kinds: [string, string[]][] = [
       ['v1', ['Namespace', 'Service', 'Node', 'ServiceAccount', 'ConfigMap', 'Secret', 'Pod']],
       ['apps/v1', ['Deployment', 'ReplicaSet', 'ControllerRevision']],
@@ -189,7 +190,10 @@ describe('admission', () => {
         for (const item of items) {
           seen += 1;
           const object = { apiVersion, kind, ...item };
-          expect(faultsIn(object, shape ?? {}, { isOpen: () => false }), item.metadata.name).toEqual([]);
+          expect(
+            findShapeMismatches(object, shape ?? {}, { isOpen: () => false }),
+            item.metadata.name,
+          ).toEqual([]);
         }
       }
     }
@@ -198,7 +202,7 @@ describe('admission', () => {
 });
 
 describe('preflight', () => {
-  async function tried(
+  async function runPreflight(
     plan: DRPlan,
     actions: readonly Action[],
     kube: KubeClient = unreviewed.kube,
@@ -232,7 +236,7 @@ describe('preflight', () => {
     metadata: { name, namespace: unreviewed.namespace, uid: 'p', generation: 1 },
     spec: { stages: [{ name: 's', workflows: [{ workflowRef: { name: 'w' } }] }] },
   });
-  const make = (
+  const createObject = (
     name: string,
     kind: 'ConfigMap' | 'Deployment' | 'Secret',
     fields: object,
@@ -246,7 +250,7 @@ describe('preflight', () => {
 
   it('reports the fields that an Apply would remove, as the run then does [S3.47]', async () => {
     const name = unique('site');
-    await make(name, 'Deployment', {
+    await createObject(name, 'Deployment', {
       spec: {
         replicas: 3,
         selector: { matchLabels: { app: name } },
@@ -264,7 +268,7 @@ describe('preflight', () => {
       metadata: { name, labels: { role: 'standby' } },
     });
     const message = 'fields that this action set earlier and no longer specifies: spec.replicas (now 1)';
-    expect((await tried(plan, [marked])).stop).toEqual([
+    expect((await runPreflight(plan, [marked])).stop).toEqual([
       `warning TakesAway: Deployment ${unreviewed.namespace}/${name} would be changed, which removes ${message}`,
     ]);
     const { workflowRef } = plan.spec.stages[0]?.workflows[0] ?? { workflowRef: { name: '' } };
@@ -290,10 +294,10 @@ describe('preflight', () => {
 
   it('finds fields that two actions of a plan set to different values', async () => {
     const name = unique('rivals');
-    await make(name, 'ConfigMap', { data: { a: 'x' } });
+    await createObject(name, 'ConfigMap', { data: { a: 'x' } });
     const one = act('one', 'Apply', configMap(name, { data: { a: '1', b: '1' } }));
-    const polite = act('two', 'Apply', configMap(name, { data: { a: '2', b: '1' } }), { force: false });
-    const found = await tried(planOf('rivals'), [one, polite, { ...one, name: 'three' }]);
+    const unforced = act('two', 'Apply', configMap(name, { data: { a: '2', b: '1' } }), { force: false });
+    const found = await runPreflight(planOf('rivals'), [one, unforced, { ...one, name: 'three' }]);
     expect(found.two).toContain(
       `problem Conflict: ConfigMap ${unreviewed.namespace}/${name} would not be applied: action "one" sets data.a earlier, and force is false`,
     );
@@ -303,7 +307,7 @@ describe('preflight', () => {
   it('rejects unknown fields and reports lost list items, which a strategic patch keeps', async () => {
     const name = unique('listed');
     const web = { name: 'web', image: 'web:1', env: [{ name: 'A', value: '1' }] };
-    await make(name, 'Deployment', {
+    await createObject(name, 'Deployment', {
       spec: {
         replicas: 0,
         selector: { matchLabels: { app: name } },
@@ -314,7 +318,7 @@ describe('preflight', () => {
       },
     });
     const patch = deployment(name, withContainers({ name: 'web', image: 'web:2' }));
-    const found = await tried(planOf('listed'), [
+    const found = await runPreflight(planOf('listed'), [
       act('typo', 'Create', configMap('new', { dta: {} })),
       act('apply', 'Apply', deployment(name, { replica: 3 })),
       act('merge', 'Patch', patch),
@@ -338,7 +342,7 @@ describe('preflight', () => {
     const plan = planOf('literal');
     plan.spec.globalParams = [{ name: 'site', value: '$(params.other)' }];
     const manifest = (data: object) => configMap('literal', { data });
-    const found = await tried(plan, [
+    const found = await runPreflight(plan, [
       act('uses', 'Create', manifest({ a: '{{ .params.site }}' })),
       act('not', 'Create', manifest({ a: '1' })),
     ]);
@@ -349,7 +353,7 @@ describe('preflight', () => {
   it('accounts for CRDs and namespaces that the same or an earlier action creates', async () => {
     const [group, other] = [`${unique('g')}.example.com`, `${unique('g')}.example.com`];
     const widget = (name: string) => ({ apiVersion: `${name}/v1`, kind: 'Widget', metadata: { name: 'w' } });
-    const found = await tried(planOf('defined'), [
+    const found = await runPreflight(planOf('defined'), [
       act('crd', 'Apply', definitionOf(group)),
       act('cr', 'Apply', widget(group)),
       act('both', 'Apply', [widget(other), definitionOf(other)]),
@@ -369,10 +373,10 @@ describe('preflight', () => {
     const names = [unique('large'), unique('large')];
     const { randomBytes } = await import('node:crypto');
     for (const name of names) {
-      await make(name, 'Secret', { data: { a: randomBytes(600 * 1024).toString('base64') } });
+      await createObject(name, 'Secret', { data: { a: randomBytes(600 * 1024).toString('base64') } });
     }
     const documents = names.map((name) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name } }));
-    const found = await tried(planOf('large'), [act('delete', 'Delete', documents)]);
+    const found = await runPreflight(planOf('large'), [act('delete', 'Delete', documents)]);
     expect(found.delete?.at(-1)).toMatch(/^problem PriorStateTooLarge: .*split the manifest/);
   });
 
@@ -385,7 +389,7 @@ describe('preflight', () => {
           : unreviewed.kube.raw<T>(request),
     };
     const actions = [act('a', 'Create', configMap('one')), act('b', 'Create', configMap('two'))];
-    const found = await tried(planOf('older'), actions, older);
+    const found = await runPreflight(planOf('older'), actions, older);
     expect(found.a?.[1]).toMatch(/^warning NotChecked: .*v1\.24\.17, which does not validate fields/);
     expect(found.b).toHaveLength(1);
   });

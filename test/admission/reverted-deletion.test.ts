@@ -45,7 +45,7 @@ const readData = async (stack: Stack, name: string) =>
  * Runs an execution that changes a ConfigMap, then starts a revert whose first step is an HTTP call that takes `delay`
  * ms.
  */
-async function revertOf(stack: Stack, delay: number) {
+async function startSlowRevert(stack: Stack, delay: number) {
   const name = unique('target');
   await stack.create({
     ...configMap(stack, name),
@@ -67,7 +67,7 @@ async function revertOf(stack: Stack, delay: number) {
 }
 
 it('rejects deleting an execution that is being reverted [S5.18]', async () => {
-  const { target, revert, name } = await revertOf(admitted, 2000);
+  const { target, revert, name } = await startSlowRevert(admitted, 2000);
   await expect(admitted.kube.delete(keyOf(target))).rejects.toThrow(
     `DRPlanExecution "${admitted.namespace}/${target.metadata.name}" is being reverted by execution "${revert.metadata.name}"`,
   );
@@ -77,7 +77,7 @@ it('rejects deleting an execution that is being reverted [S5.18]', async () => {
 });
 
 it('holds the execution with a finalizer until the revert finishes if admission is disabled [S5.18]', async () => {
-  const { target, revert, name } = await revertOf(unadmitted, 2000);
+  const { target, revert, name } = await startSlowRevert(unadmitted, 2000);
   await unadmitted.kube.delete(keyOf(target));
   const ended = await unadmitted.ended(revert);
   expect(ended.status).toMatchObject({ phase: 'Succeeded' });
@@ -89,7 +89,7 @@ it('holds the execution with a finalizer until the revert finishes if admission 
 });
 
 it('lets a user force the deletion, and explains how in an Event', async () => {
-  const { target, revert } = await revertOf(unadmitted, 30_000);
+  const { target, revert } = await startSlowRevert(unadmitted, 30_000);
   await unadmitted.kube.delete(keyOf(target));
   const events = await poll(
     () =>
@@ -118,11 +118,11 @@ it('lets a user force the deletion, and explains how in an Event', async () => {
 });
 
 it('deletes a namespace that has a running revert and its target', { tags: ['nightly'] }, async () => {
-  const going = await openStack('held-going');
-  await revertOf(going, 30_000);
-  await going.close();
+  const terminating = await openStack('held-going');
+  await startSlowRevert(terminating, 30_000);
+  await terminating.close();
   const gone = await poll(
-    () => admitted.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: going.namespace }),
+    () => admitted.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: terminating.namespace }),
     (namespace) => namespace === undefined,
   );
   expect(gone).toBeUndefined();

@@ -8,8 +8,8 @@ import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { condition, http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { ask } from './asking.js';
-import type { Asked } from './asking.js';
+import { submitObject } from './asking.js';
+import type { SubmitResult } from './asking.js';
 
 let stack: Stack;
 let unreviewed: Stack;
@@ -26,8 +26,11 @@ afterAll(async () => {
   await Promise.all([stack.close(), unreviewed.close()]);
 });
 
-const send = (kind: Kind, spec: unknown, options?: { metadata?: object; name?: string }): Promise<Asked> =>
-  ask(stack.namespace, kind, options?.name ?? unique('x'), spec, options);
+const send = (
+  kind: Kind,
+  spec: unknown,
+  options?: { metadata?: object; name?: string },
+): Promise<SubmitResult> => submitObject(stack.namespace, kind, options?.name ?? unique('x'), spec, options);
 const use = (name: string, more: object = {}) => ({
   name: 's',
   workflows: [{ workflowRef: { name }, ...more }],
@@ -38,15 +41,15 @@ const key = (kind: Kind, name: string) => ({
   namespace: stack.namespace,
   name,
 });
-const expectRefused = (asked: Asked, status: number, message: RegExp): void => {
-  expect(asked.message).toMatch(message);
+const expectRejected = (response: SubmitResult, status: number, message: RegExp): void => {
+  expect(response.message).toMatch(message);
   // The CRD schema may reject an object before the webhook sees it.
-  expect(asked.message).toMatch(/denied the request|is invalid/);
-  expect(asked.status).toBe(status);
+  expect(response.message).toMatch(/denied the request|is invalid/);
+  expect(response.status).toBe(status);
 };
 
 /** Returns the number of admission reviews that the bridge has handled for a kind. */
-async function reviewsOf(kind: Kind): Promise<number> {
+async function countReviews(kind: Kind): Promise<number> {
   const page = await (await fetch(servers.endpoints.metrics.bridge ?? '')).text();
   const counts = page.matchAll(/^drover_bridge_admission_seconds_count\{(.*)\} (\d+)$/gm);
   return [...counts].reduce(
@@ -61,16 +64,16 @@ describe('a workflow', () => {
   });
 
   it('is rejected with each invalid field, its value and the allowed values, also as machine-readable causes [S1.9]', async () => {
-    const asked = await send('DRWorkflow', {
+    const response = await send('DRWorkflow', {
       failurePolicy: 'Continue',
       actions: [
         http('a', 'http://x/', { hookType: 'Magic' }),
         http('a', 'http://x/', { totalTimeout: '0s' }),
       ],
     });
-    expectRefused(asked, 422, /spec\.actions\[0\]\.hookType: is "Magic"; must be one of pre-install, /);
-    expect(asked.message).toMatch(/spec\.actions\[1\]\.totalTimeout: is "0s"; must be a duration/);
-    const fields = asked.causes.map(({ field }) => field);
+    expectRejected(response, 422, /spec\.actions\[0\]\.hookType: is "Magic"; must be one of pre-install, /);
+    expect(response.message).toMatch(/spec\.actions\[1\]\.totalTimeout: is "0s"; must be a duration/);
+    const fields = response.causes.map(({ field }) => field);
     expect(fields).toEqual(
       expect.arrayContaining(['spec.actions[0].hookType', 'spec.actions[1].totalTimeout']),
     );
@@ -95,16 +98,16 @@ describe('a workflow', () => {
     ],
     ['an unknown hook type', { actions: [http('a', 'http://x/', { hookType: 'pre-flight' })] }, /hookType/],
   ])('with %s is rejected [S1.9] [S3.53]', async (_, spec, message) => {
-    expectRefused(await send('DRWorkflow', spec), 422, message);
+    expectRejected(await send('DRWorkflow', spec), 422, message);
   });
 
   it('is admitted with a warning if it is valid but risky', async () => {
-    const asked = await send('DRWorkflow', {
+    const response = await send('DRWorkflow', {
       executor: { type: 'Argo' },
       actions: [http('a', 'http://x/{{ .params.site }}')],
     });
-    expect(asked.status).toBe(201);
-    expect(asked.warnings).toEqual(
+    expect(response.status).toBe(201);
+    expect(response.warnings).toEqual(
       expect.arrayContaining([
         expect.stringMatching(/spec\.executor\.type: is Argo.*natively/),
         expect.stringMatching(/spec\.actions\[0\]\.http.*"site".*does not declare/),
@@ -152,7 +155,7 @@ describe('a workflow', () => {
     await stack.simplePlan(name, [http('a', 'http://x/{{ .params.site }}')], {
       plan: { globalParams: [{ name: 'site', value: 'b' }] },
     });
-    const change = async (): Promise<Asked> => {
+    const change = async (): Promise<SubmitResult> => {
       const found = await stack.kube.get<DRWorkflow>(key('DRWorkflow', name));
       return send(
         'DRWorkflow',
@@ -164,9 +167,9 @@ describe('a workflow', () => {
       );
     };
     // Retry on conflict, because the bridge may write the status between the read and the update.
-    const asked = await poll(change, ({ status }) => status !== 409);
-    expect(asked.status).toBe(200);
-    expect(asked.warnings.join()).toMatch(
+    const response = await poll(change, ({ status }) => status !== 409);
+    expect(response.status).toBe(200);
+    expect(response.warnings.join()).toMatch(
       new RegExp(`makes DRPlan "${stack.namespace}/${name}" Invalid.*number`),
     );
   });
@@ -190,7 +193,7 @@ describe('a plan', () => {
       /spec\.stages\[0\]\.workflows\[0\]\.params\[0\].*"many".*number/s,
     ],
   ])('with %s is rejected [S4.3]', async (_, spec, message) => {
-    expectRefused(await send('DRPlan', spec), 422, message);
+    expectRejected(await send('DRPlan', spec), 422, message);
   });
 
   it('is admitted with a warning if its workflow or a required parameter is missing', async () => {
@@ -212,12 +215,12 @@ describe('a plan', () => {
     const execution = await stack.execute(name);
     await stack.until(execution, (now) => now.status?.phase === 'Running');
     const plan = await stack.getPlan(name);
-    const asked = await send(
+    const response = await send(
       'DRPlan',
       { ...plan.spec, description: 'new' },
       { name, metadata: { resourceVersion: plan.metadata.resourceVersion } },
     );
-    expect(asked).toMatchObject({
+    expect(response).toMatchObject({
       status: 200,
       warnings: [expect.stringContaining(`"${execution.metadata.name}" continues with the plan as it was`)],
     });
@@ -227,20 +230,20 @@ describe('a plan', () => {
 });
 
 describe('an execution', () => {
-  const execute = (planRef: string, more: object = {}, metadata?: object): Promise<Asked> =>
+  const execute = (planRef: string, more: object = {}, metadata?: object): Promise<SubmitResult> =>
     send(
       'DRPlanExecution',
       { planRef, operationType: 'Execute', ...more },
       { ...(metadata && { metadata }) },
     );
-  const revert = (planRef: string, revertExecutionRef: string): Promise<Asked> =>
+  const revert = (planRef: string, revertExecutionRef: string): Promise<SubmitResult> =>
     send('DRPlanExecution', { planRef, operationType: 'Revert', revertExecutionRef });
 
   it('requires an existing, valid plan', async () => {
-    expectRefused(await execute('nowhere'), 403, /no DRPlan "nowhere"/);
+    expectRejected(await execute('nowhere'), 403, /no DRPlan "nowhere"/);
     const name = unique('invalid');
     await send('DRPlan', { stages: [use('absent')] }, { name });
-    expectRefused(await execute(name), 403, /is Invalid \(WorkflowNotFound\).*absent/);
+    expectRejected(await execute(name), 403, /is Invalid \(WorkflowNotFound\).*absent/);
   });
 
   it('requires a plan that is not in use, and that is Ready or may be rerun', async () => {
@@ -248,11 +251,11 @@ describe('an execution', () => {
     await stack.simplePlan(name, [http('a', `${recorder.url}/${name}?held`)]);
     const first = await stack.execute(name);
     await stack.until(first, (now) => now.status?.phase === 'Running');
-    expectRefused(await execute(name), 403, new RegExp(`in use: execution "${first.metadata.name}"`));
-    expectRefused(await revert(name, first.metadata.name), 403, /in use|is Running/);
+    expectRejected(await execute(name), 403, new RegExp(`in use: execution "${first.metadata.name}"`));
+    expectRejected(await revert(name, first.metadata.name), 403, /in use|is Running/);
     recorder.release(`/${name}`);
     await stack.ended(first);
-    expectRefused(await execute(name), 403, /was executed by .*rerun: Allowed/);
+    expectRejected(await execute(name), 403, /was executed by .*rerun: Allowed/);
     expect((await execute(name, { rerun: 'Allowed' })).status).toBe(201);
   });
 
@@ -265,13 +268,13 @@ describe('an execution', () => {
         }),
       ]);
     }
-    expectRefused(await revert(name, 'nowhere'), 403, /no DRPlanExecution "nowhere"/);
+    expectRejected(await revert(name, 'nowhere'), 403, /no DRPlanExecution "nowhere"/);
     const first = await stack.ended(await stack.execute(name));
-    expectRefused(await revert(other, first.metadata.name), 403, new RegExp(`ran plan "${name}"`));
+    expectRejected(await revert(other, first.metadata.name), 403, new RegExp(`ran plan "${name}"`));
     const undone = await stack.ended(await stack.revert(first));
     expect(undone.status?.phase).toBe('Succeeded');
-    expectRefused(await revert(name, first.metadata.name), 403, /was already reverted by/);
-    expectRefused(await revert(name, undone.metadata.name), 403, /only an Execute can be reverted/);
+    expectRejected(await revert(name, first.metadata.name), 403, /was already reverted by/);
+    expectRejected(await revert(name, undone.metadata.name), 403, /only an Execute can be reverted/);
   });
 
   it('must supply the missing parameters [S2.2]', async () => {
@@ -279,8 +282,8 @@ describe('an execution', () => {
     await stack.simplePlan(name, [http('a', `${recorder.url}/${name}/{{ .params.count }}`)], {
       workflow: { parameters: [{ name: 'count', type: 'number', required: true }] },
     });
-    expectRefused(await execute(name), 422, /"count" is required/);
-    expectRefused(
+    expectRejected(await execute(name), 422, /"count" is required/);
+    expectRejected(
       await execute(name, { params: [{ name: 'count', value: 'x' }] }),
       422,
       /count.*"x".*number/s,
@@ -293,11 +296,14 @@ describe('an execution', () => {
     await stack.simplePlan(name, [http('a', `${recorder.url}/${name}`)]);
     const copy = unique('copied');
     const spec = { planRef: name, operationType: 'Execute' };
-    const asked = await send('DRPlanExecution', spec, {
+    const response = await send('DRPlanExecution', spec, {
       name: copy,
       metadata: { annotations: { [ANNOTATIONS.stamp]: 'another' } },
     });
-    expect(asked).toMatchObject({ status: 201, warnings: [expect.stringContaining('copy of an execution')] });
+    expect(response).toMatchObject({
+      status: 201,
+      warnings: [expect.stringContaining('copy of an execution')],
+    });
     const ended = await stack.ended({ metadata: { name: copy }, spec } as DRPlanExecution);
     expect(ended.status).toMatchObject({ phase: 'Failed', reason: 'RestoredCopy' });
     expect(recorder.of(`/${name}`)).toHaveLength(0);
@@ -307,7 +313,7 @@ describe('an execution', () => {
     const name = unique('patient');
     const years = { startDeadlineSeconds: 63_072_000 };
     const refused = /spec\.startDeadlineSeconds: is 63072000; must be at most 604800 \(7 days\)/;
-    expectRefused(await execute(name, years), 422, refused);
+    expectRejected(await execute(name, years), 422, refused);
     const earlier = await openStack('rules-earlier', { admission: 'disabled' });
     try {
       await earlier.simplePlan(name, [http('a', `${recorder.url}/${name}`)]);
@@ -350,7 +356,7 @@ it('does not review status updates', async () => {
     () => stack.getPlan('status'),
     (now) => condition(now, 'Ready')?.status === 'False',
   );
-  const before = await reviewsOf('DRPlan');
+  const before = await countReviews('DRPlan');
   const change = (body: object, subresource?: 'status') =>
     stack.kube.patch<DRPlan>(key('DRPlan', plan.metadata.name), body, {
       kind: 'merge',
@@ -358,7 +364,7 @@ it('does not review status updates', async () => {
     });
   const written = await change({ status: { lastExecutionRef: 'x' } }, 'status');
   expect(written.status?.lastExecutionRef).toBe('x');
-  expect(await reviewsOf('DRPlan')).toBe(before);
+  expect(await countReviews('DRPlan')).toBe(before);
   await change({ spec: { description: 'changed' } });
-  await expect.poll(() => reviewsOf('DRPlan')).toBeGreaterThan(before);
+  await expect.poll(() => countReviews('DRPlan')).toBeGreaterThan(before);
 });

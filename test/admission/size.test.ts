@@ -5,7 +5,7 @@ import type { DRPlanSpec } from '../../api/plan/types.js';
 import { servers } from '../support/servers.js';
 import { http, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { ask } from './asking.js';
+import { submitObject } from './asking.js';
 
 let stack: Stack;
 beforeAll(async () => {
@@ -23,35 +23,40 @@ const actions = (count: number) =>
 const site = { name: 'site', default: 'b' };
 
 /** Fewer than five responses in this many requests means that the bridge is too slow, however busy the machine is. */
-const MAX_ASKS = 15;
+const MAX_REQUESTS = 15;
 
 /**
  * Returns the CPU seconds that the bridge has used. Unlike elapsed time, this does not depend on the machine's load.
  */
-async function used(): Promise<number> {
+async function cpuSeconds(): Promise<number> {
   const response = await fetch(servers.endpoints.metrics.bridge ?? '');
   return Number(/^process_cpu_seconds_total (\S+)$/m.exec(await response.text())?.[1]);
 }
 
 /** Returns the bridge's mean CPU seconds per review, measured over several dry runs. */
-async function cost(kind: 'DRWorkflow' | 'DRPlan' | 'DRPlanExecution', spec: object): Promise<number> {
-  const before = await used();
-  let asks = 0;
-  for (let answers = 0; answers < 5;) {
-    asks += 1;
-    const asked = await ask(stack.namespace, kind, 'probe', spec, { dryRun: true });
+async function measureReviewCost(
+  kind: 'DRWorkflow' | 'DRPlan' | 'DRPlanExecution',
+  spec: object,
+): Promise<number> {
+  const before = await cpuSeconds();
+  let requests = 0;
+  for (let responses = 0; responses < 5;) {
+    requests += 1;
+    const result = await submitObject(stack.namespace, kind, 'probe', spec, { dryRun: true });
     // The API server rejects the request after 5 s. A busy machine may miss that deadline, but the review costs the
     // same.
-    if (asks < MAX_ASKS && asked.message.includes('context deadline exceeded')) continue;
-    expect(asked.message).toBe('');
-    expect(asked.status).toBe(201);
-    answers += 1;
+    if (requests < MAX_REQUESTS && result.message.includes('context deadline exceeded')) continue;
+    expect(result.message).toBe('');
+    expect(result.status).toBe(201);
+    responses += 1;
   }
-  return ((await used()) - before) / asks;
+  return ((await cpuSeconds()) - before) / requests;
 }
 
 it('reviews an ordinary workflow in a few milliseconds', async () => {
-  expect(await cost('DRWorkflow', { parameters: [site], actions: actions(10) })).toBeLessThan(0.5);
+  expect(await measureReviewCost('DRWorkflow', { parameters: [site], actions: actions(10) })).toBeLessThan(
+    0.5,
+  );
 });
 
 it(
@@ -59,12 +64,14 @@ it(
   { tags: ['nightly'] },
   async () => {
     const workflow = { parameters: [site], actions: actions(2000) };
-    expect(await cost('DRWorkflow', workflow)).toBeLessThan(3);
+    expect(await measureReviewCost('DRWorkflow', workflow)).toBeLessThan(3);
     await stack.workflow('large', workflow);
     const plan: DRPlanSpec = { stages: [{ name: 's', workflows: [{ workflowRef: { name: 'large' } }] }] };
-    expect(await cost('DRPlan', plan)).toBeLessThan(3);
+    expect(await measureReviewCost('DRPlan', plan)).toBeLessThan(3);
     await stack.plan('large', plan);
-    expect(await cost('DRPlanExecution', { planRef: 'large', operationType: 'Execute' })).toBeLessThan(3);
+    expect(
+      await measureReviewCost('DRPlanExecution', { planRef: 'large', operationType: 'Execute' }),
+    ).toBeLessThan(3);
   },
 );
 
@@ -75,12 +82,12 @@ it('admits 200 stages, but rejects one action over the limit for a run [SEC11] [
       name: `s${n}`,
       workflows: [{ workflowRef: { name: 'ten' } }],
     }));
-  expect(await cost('DRPlan', { stages: stages(200) })).toBeLessThan(3);
+  expect(await measureReviewCost('DRPlan', { stages: stages(200) })).toBeLessThan(3);
   await stack.workflow('eleven', { parameters: [site], actions: actions(11) });
   const [first, ...rest] = stages(200);
   const larger = [{ ...first, workflows: [{ workflowRef: { name: 'eleven' } }] }, ...rest];
-  const asked = await ask(stack.namespace, 'DRPlan', 'larger', { stages: larger });
-  expect(asked.message).toMatch(/2001 actions.*2000/);
+  const result = await submitObject(stack.namespace, 'DRPlan', 'larger', { stages: larger });
+  expect(result.message).toMatch(/2001 actions.*2000/);
 });
 
 it('admits a one-megabyte parameter [S6.11]', async () => {

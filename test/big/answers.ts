@@ -2,7 +2,7 @@
 import type { KubeClient } from '../../kube/client.js';
 
 /** Request counts since the API server started. */
-export interface Answers {
+export interface ApiServerCounters {
   all: number;
   /** Requests that got 429 Too Many Requests. */
   refused: number;
@@ -15,7 +15,7 @@ export interface Answers {
 const MAX_BYTES = 64 << 20;
 
 /** @throws KubeError if the account is not allowed to read `/metrics` */
-export async function answers(kube: KubeClient): Promise<Answers> {
+export async function readApiServerCounters(kube: KubeClient): Promise<ApiServerCounters> {
   const text = await kube.text(
     { method: 'GET', path: '/metrics', headers: { accept: 'text/plain' }, timeoutMs: 60_000 },
     MAX_BYTES,
@@ -33,7 +33,7 @@ export async function answers(kube: KubeClient): Promise<Answers> {
   };
 }
 
-export const difference = (after: Answers, before: Answers): Answers => ({
+export const subtractCounters = (after: ApiServerCounters, before: ApiServerCounters): ApiServerCounters => ({
   all: after.all - before.all,
   refused: after.refused - before.refused,
   rejected: after.rejected - before.rejected,

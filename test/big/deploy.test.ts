@@ -17,10 +17,10 @@ import type { Recorder } from '../support/recorder.js';
 import { startSecondTemporal } from '../support/second-temporal.js';
 import type { SecondTemporal } from '../support/second-temporal.js';
 import { http, poll } from '../support/stack.js';
-import { startProgram } from './chart/programs.js';
-import { blocksOf, openSite, ringIn } from './chart/site.js';
-import type { Site } from './chart/site.js';
-import { tell } from './sizes.js';
+import { startChartComponent } from './chart/programs.js';
+import { readManualBlocks, startChartCluster, getSealKeyringData } from './chart/site.js';
+import type { ChartCluster } from './chart/site.js';
+import { logResult } from './sizes.js';
 
 const SYSTEM = 'drover-system';
 const SHOP = 'shop';
@@ -30,9 +30,9 @@ const LOAD = 12;
 const WAIT = '20s';
 
 interface Installation {
-  site: Site;
+  cluster: ChartCluster;
   temporal: SecondTemporal;
-  programs: { stop(): Promise<void> }[];
+  components: { stop(): Promise<void> }[];
 }
 
 let recorder: Recorder;
@@ -47,14 +47,14 @@ const times: [step: string, seconds: number][] = [];
 
 beforeAll(async () => {
   recorder = await startRecorder();
-  commands = await blocksOf('docs/operate/install.md', 'sh');
-  [values = ''] = (await blocksOf('docs/operate/install.md', 'yaml'))('Install');
+  commands = await readManualBlocks('docs/operate/install.md', 'sh');
+  [values = ''] = (await readManualBlocks('docs/operate/install.md', 'yaml'))('Install');
   archive = join(await mkdtemp(join(tmpdir(), 'drover-backup-')), 'drover.tar');
 });
 afterAll(async () => {
-  for (const installation of [first, second]) await lose(installation);
+  for (const installation of [first, second]) await destroyInstallation(installation);
   await recorder?.close();
-  for (const [step, seconds] of times) tell(`${step.padEnd(44)} ${seconds.toFixed(1).padStart(6)} s`);
+  for (const [step, seconds] of times) logResult(`${step.padEnd(44)} ${seconds.toFixed(1).padStart(6)} s`);
 });
 
 /** Defines a test for one step and records its duration. */
@@ -67,46 +67,46 @@ const step = (title: string, work: () => Promise<void>): void => {
 };
 
 /** Starts an empty cluster and an empty Temporal server. */
-async function open(name: string): Promise<Installation> {
+async function startInstallation(name: string): Promise<Installation> {
   const temporal = await startSecondTemporal();
-  const site = await openSite({ name, temporal: temporal.address });
-  await writeFile(join(site.release, 'drover-values.yaml'), values);
-  return { site, temporal, programs: [] };
+  const cluster = await startChartCluster({ name, temporal: temporal.address });
+  await writeFile(join(cluster.release, 'drover-values.yaml'), values);
+  return { cluster, temporal, components: [] };
 }
 
 /** Stops the components, the cluster and Temporal. */
-async function lose(installation: Installation | undefined): Promise<void> {
+async function destroyInstallation(installation: Installation | undefined): Promise<void> {
   if (installation === undefined) return;
-  const { site, temporal, programs } = installation;
-  await Promise.all(programs.splice(0).map((program) => program.stop()));
-  await site.stop();
+  const { cluster, temporal, components } = installation;
+  await Promise.all(components.splice(0).map((component) => component.stop()));
+  await cluster.stop();
   await temporal.stop();
 }
 
 /** Starts a bridge and a worker from their Deployments, then stops the previous ones. */
-async function roll(installation: Installation): Promise<void> {
-  const { site, temporal, programs } = installation;
-  const { server, ca } = parseKubeconfig(await readFile(site.kubeconfig, 'utf8'));
+async function rollOutComponents(installation: Installation): Promise<void> {
+  const { cluster, temporal, components } = installation;
+  const { server, ca } = parseKubeconfig(await readFile(cluster.kubeconfig, 'utf8'));
   const options = {
-    kube: site.kube,
+    kube: cluster.kube,
     namespace: SYSTEM,
-    folder: site.release,
+    folder: cluster.release,
     server,
     ca,
     temporal: temporal.address,
     // The plans call a server on the loopback interface.
     env: { DROVER_EGRESS_ALLOW_LOOPBACK: 'true' },
   };
-  const before = programs.splice(0);
-  programs.push(await startProgram('bridge', options), await startProgram('worker', options));
-  await Promise.all(before.map((program) => program.stop()));
+  const before = components.splice(0);
+  components.push(await startChartComponent('bridge', options), await startChartComponent('worker', options));
+  await Promise.all(before.map((component) => component.stop()));
 }
 
 /**
  * Creates the team's namespace and ServiceAccount, which a Drover backup does not include. Admission is disabled for
  * the namespace, because no real pods run in this cluster.
  */
-async function bringTeam({ kube }: Site): Promise<void> {
+async function createTeamNamespace({ kube }: ChartCluster): Promise<void> {
   await kube
     .create({
       apiVersion: 'v1',
@@ -119,118 +119,118 @@ async function bringTeam({ kube }: Site): Promise<void> {
   ]);
 }
 
-const create = ({ kube }: Site, kind: string, name: string, spec: object) =>
+const create = ({ kube }: ChartCluster, kind: string, name: string, spec: object) =>
   kube.create({ apiVersion: API_VERSION, kind, metadata: { namespace: SHOP, name }, spec });
 
-async function plan(site: Site, name: string, actions: Action[]): Promise<void> {
-  await create(site, 'DRWorkflow', name, { actions });
-  await create(site, 'DRPlan', name, {
+async function plan(cluster: ChartCluster, name: string, actions: Action[]): Promise<void> {
+  await create(cluster, 'DRWorkflow', name, { actions });
+  await create(cluster, 'DRPlan', name, {
     serviceAccountName: 'shop-dr',
     stages: [{ name: 'only', workflows: [{ workflowRef: { name } }] }],
   });
 }
 
-const executionOf = ({ kube }: Site, name: string) =>
+const executionOf = ({ kube }: ChartCluster, name: string) =>
   kube.get<DRPlanExecution>({ apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace: SHOP, name });
-const ended = (site: Site, name: string) =>
+const ended = (cluster: ChartCluster, name: string) =>
   poll(
-    () => executionOf(site, name),
+    () => executionOf(cluster, name),
     (found) => ['Succeeded', 'Failed', 'Cancelled'].includes(found?.status?.phase ?? ''),
     120_000,
   );
-const drover = (site: Site, ...args: string[]): Promise<string> =>
-  site.shell(`${process.execPath} bin/drover.js ${args.join(' ')} --use-current-cluster`, process.cwd());
+const drover = (cluster: ChartCluster, ...args: string[]): Promise<string> =>
+  cluster.shell(`${process.execPath} bin/drover.js ${args.join(' ')} --use-current-cluster`, process.cwd());
 
 step('starts an empty cluster and Temporal', async () => {
-  first = await open('deploy-first');
+  first = await startInstallation('deploy-first');
 });
 
 step('renders the chart', async () => {
-  const rendered = await first.site.helm.output(
+  const rendered = await first.cluster.helm.output(
     ['template', 'drover', 'deploy/chart', '-n', SYSTEM, '--values', 'drover-values.yaml'],
-    { cwd: first.site.release },
+    { cwd: first.cluster.release },
   );
   expect(rendered).toContain('kind: Deployment');
 });
 
 step('installs Drover, which becomes ready', async () => {
-  await bringTeam(first.site);
-  for (const line of commands('Install').slice(0, -1)) await first.site.shell(line, first.site.release);
-  await roll(first);
+  await createTeamNamespace(first.cluster);
+  for (const line of commands('Install').slice(0, -1)) await first.cluster.shell(line, first.cluster.release);
+  await rollOutComponents(first);
 });
 
 step('runs a plan', async () => {
   const undo = { rollback: { http: { url: `${recorder.url}/first/undo` } } };
-  await plan(first.site, 'switch', [http('call', `${recorder.url}/first/do`, undo)]);
-  await create(first.site, 'DRPlanExecution', FIRST_RUN, { planRef: 'switch', operationType: 'Execute' });
-  expect((await ended(first.site, FIRST_RUN))?.status).toMatchObject({ phase: 'Succeeded' });
+  await plan(first.cluster, 'switch', [http('call', `${recorder.url}/first/do`, undo)]);
+  await create(first.cluster, 'DRPlanExecution', FIRST_RUN, { planRef: 'switch', operationType: 'Execute' });
+  expect((await ended(first.cluster, FIRST_RUN))?.status).toMatchObject({ phase: 'Succeeded' });
   expect(recorder.effects('/first/do')).toBe(1);
 });
 
 step(`upgrades with ${LOAD} active runs`, async () => {
   const names = Array.from({ length: LOAD }, (_, index) => `load-${index}`);
   for (const name of names) {
-    await plan(first.site, name, [
+    await plan(first.cluster, name, [
       http('before', `${recorder.url}/${name}/before`),
       { name: 'wait', type: 'Wait', wait: { duration: WAIT } },
       http('after', `${recorder.url}/${name}/after`),
     ]);
-    await create(first.site, 'DRPlanExecution', name, { planRef: name, operationType: 'Execute' });
+    await create(first.cluster, 'DRPlanExecution', name, { planRef: name, operationType: 'Execute' });
   }
   await poll(
     () => Promise.resolve(names.filter((name) => recorder.effects(`/${name}/before`) === 1)),
     (begun) => begun.length === LOAD,
     60_000,
   );
-  for (const line of commands('Upgrade')) await first.site.shell(line, first.site.release);
-  await roll(first);
+  for (const line of commands('Upgrade')) await first.cluster.shell(line, first.cluster.release);
+  await rollOutComponents(first);
   expect(names.filter((name) => recorder.effects(`/${name}/after`) > 0)).toEqual([]);
   for (const name of names) {
-    expect((await ended(first.site, name))?.status, name).toMatchObject({ phase: 'Succeeded' });
+    expect((await ended(first.cluster, name))?.status, name).toMatchObject({ phase: 'Succeeded' });
     expect(recorder.effects(`/${name}/before`), name).toBe(1);
     expect(recorder.effects(`/${name}/after`), name).toBe(1);
   }
 });
 
 step('takes a backup', async () => {
-  keys = await ringIn(first.site, SYSTEM);
+  keys = await getSealKeyringData(first.cluster, SYSTEM);
   expect(Object.keys(keys ?? {})).toHaveLength(1);
-  await drover(first.site, 'backup', archive, '--with-secrets');
+  await drover(first.cluster, 'backup', archive, '--with-secrets');
 });
 
 step('loses the cluster and Temporal', async () => {
-  await lose(first);
+  await destroyInstallation(first);
 });
 
 step('starts a second empty cluster and Temporal', async () => {
-  second = await open('deploy-second');
+  second = await startInstallation('deploy-second');
 });
 
 step('restores the backup', async () => {
-  await second.site.shell('kubectl apply --server-side -f deploy/crds', second.site.release);
-  await bringTeam(second.site);
-  await drover(second.site, 'restore', archive, '--create-namespaces', '--yes');
-  expect(await ringIn(second.site, SYSTEM)).toEqual(keys);
-  expect((await executionOf(second.site, FIRST_RUN))?.status).toMatchObject({ phase: 'Succeeded' });
+  await second.cluster.shell('kubectl apply --server-side -f deploy/crds', second.cluster.release);
+  await createTeamNamespace(second.cluster);
+  await drover(second.cluster, 'restore', archive, '--create-namespaces', '--yes');
+  expect(await getSealKeyringData(second.cluster, SYSTEM)).toEqual(keys);
+  expect((await executionOf(second.cluster, FIRST_RUN))?.status).toMatchObject({ phase: 'Succeeded' });
 });
 
 step('reinstalls Drover, which becomes ready', async () => {
   // The CRDs already exist, and Helm does not own them.
   for (const line of commands('Install').slice(0, -1))
-    await second.site.shell(
+    await second.cluster.shell(
       line.replace(/^helm install/, 'helm install --take-ownership'),
-      second.site.release,
+      second.cluster.release,
     );
-  await roll(second);
+  await rollOutComponents(second);
 });
 
 step('reverts the old run', async () => {
-  await create(second.site, 'DRPlanExecution', 'switch-back', {
+  await create(second.cluster, 'DRPlanExecution', 'switch-back', {
     planRef: 'switch',
     operationType: 'Revert',
     revertExecutionRef: FIRST_RUN,
   });
-  const revert = await ended(second.site, 'switch-back');
+  const revert = await ended(second.cluster, 'switch-back');
   expect(revert?.status, revert?.status?.message).toMatchObject({ phase: 'Succeeded' });
   expect(recorder.effects('/first/undo')).toBe(1);
   // A restored execution does not run again.
@@ -238,8 +238,8 @@ step('reverts the old run', async () => {
 });
 
 step('uninstalls Drover without hanging', async () => {
-  for (const line of commands('Uninstall')) await second.site.shell(line, second.site.release);
-  const left = await second.site.kube.list<KubeObject>({ apiVersion: 'apps/v1', kind: 'Deployment' });
+  for (const line of commands('Uninstall')) await second.cluster.shell(line, second.cluster.release);
+  const left = await second.cluster.kube.list<KubeObject>({ apiVersion: 'apps/v1', kind: 'Deployment' });
   expect(left.items.filter(({ metadata }) => metadata.namespace === SYSTEM)).toEqual([]);
-  expect(await executionOf(second.site, FIRST_RUN)).toBeDefined();
+  expect(await executionOf(second.cluster, FIRST_RUN)).toBeDefined();
 });

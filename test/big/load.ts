@@ -1,6 +1,6 @@
 /** Creates many executions at once and tracks their results. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { forAll, within } from '../../bench/lib/load.js';
+import { forEachConcurrently, withBenchTimeout } from '../../bench/lib/load.js';
 import { watchObjects } from '../../bench/lib/object-watch.js';
 import type { ObjectWatch } from '../../bench/lib/object-watch.js';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
@@ -8,7 +8,7 @@ import { isTerminalExecution } from '../../api/core/phase.js';
 import type { DRPlan, DRPlanExecution, DRWorkflowSpec } from '../../api/plan/types.js';
 import { KubeError, isAlreadyExists } from '../../kube/error.js';
 import type { Stack } from '../support/stack.js';
-import { tell } from './sizes.js';
+import { logResult } from './sizes.js';
 
 /** Concurrent requests, as from many users and pipelines. */
 const PARALLEL = 24;
@@ -22,51 +22,51 @@ const dr = (stack: Stack, kind: string, name: string, spec: unknown) => ({
 });
 
 /** An execution to create. Its plan may be shared with other executions. */
-export interface Load {
+export interface LoadExecution {
   name: string;
   plan: string;
 }
 
-interface Creations {
+interface CreationStats {
   /** The number of retried requests. */
-  again: number;
+  retries: number;
   /** Admission errors, by the name of the rejected object. */
   refused: Map<string, string>;
 }
 
-const noCreations = (): Creations => ({ again: 0, refused: new Map() });
+const emptyCreationStats = (): CreationStats => ({ retries: 0, refused: new Map() });
 
 /** Creates an object, and retries the transient errors of an overloaded API server. */
-async function create(stack: Stack, object: ReturnType<typeof dr>, creations: Creations): Promise<void> {
+async function create(stack: Stack, object: ReturnType<typeof dr>, stats: CreationStats): Promise<void> {
   for (;;) {
     try {
       await stack.create(object);
       return;
     } catch (error) {
       // An earlier request that timed out may have created the object.
-      if (isAlreadyExists(error) && creations.again > 0) return;
+      if (isAlreadyExists(error) && stats.retries > 0) return;
       if (!(error instanceof KubeError)) throw error;
       if (error.code >= 400 && error.code < 500 && error.code !== 429) {
-        creations.refused.set(object.metadata.name, error.message);
+        stats.refused.set(object.metadata.name, error.message);
         return;
       }
-      creations.again += 1;
-      tell(`retrying after: ${error.message}`);
+      stats.retries += 1;
+      logResult(`retrying after: ${error.message}`);
       await sleep(error.retryAfterMs ?? 1000);
     }
   }
 }
 
 /** Creates the workflows, and plans that use them round-robin. Waits until all plans are Ready. */
-export async function prepare(
+export async function createLoadPlans(
   stack: Stack,
   workflows: readonly { name: string; spec: DRWorkflowSpec }[],
   plans: readonly string[],
 ): Promise<void> {
-  const creations = noCreations();
-  await forAll(
+  const stats = emptyCreationStats();
+  await forEachConcurrently(
     workflows,
-    ({ name, spec }) => create(stack, dr(stack, 'DRWorkflow', name, spec), creations),
+    ({ name, spec }) => create(stack, dr(stack, 'DRWorkflow', name, spec), stats),
     PARALLEL,
   );
   const watch = await watchObjects<DRPlan>(
@@ -78,29 +78,29 @@ export async function prepare(
     plans.map((name) => watch.until(name, ({ status }) => status?.phase === 'Ready')),
   );
   ready.catch(() => undefined);
-  await forAll(
+  await forEachConcurrently(
     [...plans.entries()],
     ([index, name]) => {
       const workflow = workflows[index % workflows.length]?.name ?? '';
       const spec = { stages: [{ name: 'only', workflows: [{ workflowRef: { name: workflow } }] }] };
-      return create(stack, dr(stack, 'DRPlan', name, spec), creations);
+      return create(stack, dr(stack, 'DRPlan', name, spec), stats);
     },
     PARALLEL,
   );
-  if (creations.refused.size > 0) throw new Error([...creations.refused.values()][0]);
-  await within(300_000 + plans.length * 500, () => 'not all plans were Ready', ready);
+  if (stats.refused.size > 0) throw new Error([...stats.refused.values()][0]);
+  await withBenchTimeout(300_000 + plans.length * 500, () => 'not all plans were Ready', ready);
   await watch.close();
 }
 
 /** The created executions and their watch. */
-export interface Running {
+export interface RunningLoad {
   watch: ObjectWatch<DRPlanExecution>;
   /** The time taken to create them, in seconds. */
   createdIn: number;
   /** How many were unfinished when the last one was created. */
-  openThen: number;
+  unfinishedAfterCreation: number;
   /** The number of retried create requests. */
-  again: number;
+  retries: number;
   /** Admission errors, by the name of the rejected execution. */
   refused: ReadonlyMap<string, string>;
   /** Resolves when `count` executions have finished. */
@@ -109,21 +109,21 @@ export interface Running {
 }
 
 /** Creates executions as fast as the API server accepts them. */
-export async function createAll(
+export async function createExecutions(
   stack: Stack,
-  load: readonly Load[],
+  load: readonly LoadExecution[],
   spec: Partial<DRPlanExecution['spec']>,
-): Promise<Running> {
+): Promise<RunningLoad> {
   const watch = await watchObjects<DRPlanExecution>(
     stack.kube,
     { apiVersion: API_VERSION, kind: 'DRPlanExecution' },
     stack.namespace,
   );
-  const ours = new Set(load.map(({ name }) => name));
+  const names = new Set(load.map(({ name }) => name));
   const ended = new Set<string>();
   const waiting = new Set<{ count: number; resolve: () => void }>();
   watch.onChange(({ object }) => {
-    if (!ours.has(object.metadata.name) || !isTerminalExecution(object.status?.phase)) return;
+    if (!names.has(object.metadata.name) || !isTerminalExecution(object.status?.phase)) return;
     ended.add(object.metadata.name);
     for (const waiter of waiting) {
       if (ended.size < waiter.count) continue;
@@ -132,28 +132,28 @@ export async function createAll(
     }
   });
   const progress = setInterval(() => {
-    tell(`${ended.size} of ${load.length} have finished`);
+    logResult(`${ended.size} of ${load.length} have finished`);
   }, PROGRESS_MS).unref();
-  const creations = noCreations();
+  const stats = emptyCreationStats();
   const begun = performance.now();
-  await forAll(
+  await forEachConcurrently(
     load,
     ({ name, plan }) =>
       create(
         stack,
         dr(stack, 'DRPlanExecution', name, { planRef: plan, operationType: 'Execute', ...spec }),
-        creations,
+        stats,
       ),
     PARALLEL,
   );
   return {
     watch,
     createdIn: (performance.now() - begun) / 1000,
-    openThen: load.length - creations.refused.size - ended.size,
-    again: creations.again,
-    refused: creations.refused,
+    unfinishedAfterCreation: load.length - stats.refused.size - ended.size,
+    retries: stats.retries,
+    refused: stats.refused,
     whenEnded: (count) =>
-      within(
+      withBenchTimeout(
         600_000 + load.length * 1000,
         () => `${load.length - ended.size} of ${load.length} executions have not finished`,
         new Promise<void>((resolve) => {
@@ -169,7 +169,7 @@ export async function createAll(
 }
 
 /** Cancels an execution. @returns seconds from the request to the terminal phase */
-export async function cancel(
+export async function cancelAndMeasure(
   stack: Stack,
   watch: ObjectWatch<DRPlanExecution>,
   name: string,
@@ -181,6 +181,6 @@ export async function cancel(
     { kind: 'merge' },
   );
   const seen = watch.until(name, ({ status }) => isTerminalExecution(status?.phase));
-  const { at } = await within(600_000, () => `${name} was not cancelled`, seen);
+  const { at } = await withBenchTimeout(600_000, () => `${name} was not cancelled`, seen);
   return (at - begun) / 1000;
 }

@@ -6,7 +6,7 @@ import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { http, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { SIZES, tell } from './sizes.js';
+import { SIZES, logResult } from './sizes.js';
 
 const MIB = 1024 * 1024;
 /** The part of a response body that is recorded. */
@@ -43,7 +43,7 @@ it('the longest run has each effect once and in order, keeps its status below 1 
   const begun = performance.now();
   const execution = await stack.execute('long');
   const { status } = await stack.ended(execution, 300_000 + stages * actions * 2000);
-  tell(
+  logResult(
     `${stages * actions} actions in ${stages} stages after ${((performance.now() - begun) / 1000).toFixed(0)} s`,
   );
 
@@ -61,7 +61,7 @@ it('the longest run has each effect once and in order, keeps its status below 1 
   expect(status?.stageStatuses).toHaveLength(stages);
 
   const bytes = Buffer.byteLength(JSON.stringify(status));
-  tell(`status ${Math.round(bytes / 1024)} KiB; ${status?.omitted ?? 'nothing omitted'}`);
+  logResult(`status ${Math.round(bytes / 1024)} KiB; ${status?.omitted ?? 'nothing omitted'}`);
   expect(bytes).toBeLessThan(MIB);
   const workflowId = status?.temporal?.workflowId ?? '';
   if (stages * actions * BODY.length > MIB) expect(status?.omitted).toContain(`in the run "${workflowId}"`);
@@ -78,11 +78,11 @@ it('the longest run has each effect once and in order, keeps its status below 1 
     expect(historyLength, id).toBeLessThan(EVENTS);
     expect(historySize, id).toBeLessThan(BYTES);
   }
-  tell(`${events} events in ${ids.length} histories; the largest is ${Math.round(largest / 1024)} KiB`);
+  logResult(`${events} events in ${ids.length} histories; the largest is ${Math.round(largest / 1024)} KiB`);
 
   const last = stageWorkflowId(workflowId, stages - 1);
-  const { events: told } = await stack.temporal.workflow.getHandle(last).fetchHistory();
-  const bodies = (told ?? []).filter((event) =>
+  const { events: lastEvents } = await stack.temporal.workflow.getHandle(last).fetchHistory();
+  const bodies = (lastEvents ?? []).filter((event) =>
     (event.activityTaskCompletedEventAttributes?.result?.payloads ?? []).some(({ data }) =>
       Buffer.from(data ?? []).includes(BODY),
     ),

@@ -1,12 +1,12 @@
 /** Reads the memory usage and memory limits of the bridge and worker. */
 import { readFile } from 'node:fs/promises';
 import { parseAllDocuments } from 'yaml';
-import { canMeasure, resetPeak, usageOf } from '../../bench/lib/processes.js';
+import { canMeasureUsage, resetPeak, readProcessUsage } from '../../bench/lib/processes.js';
 import type { Endpoints } from '../../local/endpoints.js';
 
-export type Program = 'bridge' | 'worker';
+export type MeasuredComponent = 'bridge' | 'worker';
 
-const PROGRAMS: readonly Program[] = ['bridge', 'worker'];
+const COMPONENTS: readonly MeasuredComponent[] = ['bridge', 'worker'];
 const MIB: Record<string, number> = { Ki: 1 / 1024, Mi: 1, Gi: 1024 };
 
 /**
@@ -14,8 +14,8 @@ const MIB: Record<string, number> = { Ki: 1 / 1024, Mi: 1, Gi: 1024 };
  *
  * @throws Error if they do not set exactly one
  */
-export async function memoryLimit(program: Program): Promise<number> {
-  const path = `deploy/programs/${program}.yaml`;
+export async function readMemoryLimit(component: MeasuredComponent): Promise<number> {
+  const path = `deploy/programs/${component}.yaml`;
   const limits = parseAllDocuments(await readFile(path, 'utf8'))
     .map((document) => document.toJS() as Manifest | null)
     .filter((object) => object?.kind === 'Deployment')
@@ -36,26 +36,27 @@ interface Manifest {
 }
 
 /** Current resident memory and its peak since the last reading, in MiB. Empty on platforms that cannot measure it. */
-export type Memory = Partial<Record<Program, { rssMiB: number; peakMiB: number }>>;
+export type ComponentMemory = Partial<Record<MeasuredComponent, { rssMiB: number; peakMiB: number }>>;
 
 /** Reads the memory usage of both components and resets their peaks. */
-export async function lookAtMemory({ pids }: Endpoints): Promise<Memory> {
-  if (!canMeasure) return {};
-  const memory: Memory = {};
-  for (const program of PROGRAMS) {
-    const pid = pids[program];
-    if (pid === null) throw new Error(`the ${program} is not running`);
-    const usage = await usageOf(pid);
-    if (usage === undefined) throw new Error(`the ${program} (process ${pid}) has exited`);
-    memory[program] = { rssMiB: usage.rssMiB, peakMiB: usage.peakMiB };
+export async function readMemoryUsage({ pids }: Endpoints): Promise<ComponentMemory> {
+  if (!canMeasureUsage) return {};
+  const memory: ComponentMemory = {};
+  for (const component of COMPONENTS) {
+    const pid = pids[component];
+    if (pid === null) throw new Error(`the ${component} is not running`);
+    const usage = await readProcessUsage(pid);
+    if (usage === undefined) throw new Error(`the ${component} (process ${pid}) has exited`);
+    memory[component] = { rssMiB: usage.rssMiB, peakMiB: usage.peakMiB };
     await resetPeak(pid);
   }
   return memory;
 }
 
-export const memoryText = (memory: Memory): string =>
+export const formatMemory = (memory: ComponentMemory): string =>
   Object.entries(memory)
     .map(
-      ([program, { rssMiB, peakMiB }]) => `${program} ${rssMiB.toFixed(0)} (peak ${peakMiB.toFixed(0)}) MiB`,
+      ([component, { rssMiB, peakMiB }]) =>
+        `${component} ${rssMiB.toFixed(0)} (peak ${peakMiB.toFixed(0)}) MiB`,
     )
     .join(', ');

@@ -8,20 +8,20 @@ import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { condition, http, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { answers, difference } from './answers.js';
-import { cancel, createAll, prepare } from './load.js';
-import type { Load } from './load.js';
-import { lookAtMemory, memoryLimit, memoryText } from './memory.js';
-import { SIZES, tell } from './sizes.js';
+import { readApiServerCounters, subtractCounters } from './answers.js';
+import { cancelAndMeasure, createExecutions, createLoadPlans } from './load.js';
+import type { LoadExecution } from './load.js';
+import { readMemoryUsage, readMemoryLimit, formatMemory } from './memory.js';
+import { SIZES, logResult } from './sizes.js';
 
 /** The time for deferred work to finish after the load ends. */
-const CALM_MS = 20_000;
+const IDLE_MS = 20_000;
 /** The maximum time to cancel a run on a machine with many minutes of backlog. */
 const CANCEL_SECONDS = 30;
 /** The factor by which the bridge's memory may grow. It allows for garbage that has not been collected yet. */
-const FLAT = 2;
+const MAX_MEMORY_GROWTH = 2;
 /** The fractions of finished executions at which the test cancels a run. */
-const MOMENTS = [0.1, 0.4, 0.7];
+const CANCEL_POINTS = [0.1, 0.4, 0.7];
 
 let stack: Stack;
 let recorder: Recorder;
@@ -71,7 +71,7 @@ const workflows = () =>
   Array.from({ length: SIZES.workflows }, (_, index) => ({ name: `w-${index}`, spec: workflow(index) }));
 
 /** Returns the execution name of each ConfigMap or Job that the runs created, including duplicates. */
-async function made(kind: 'ConfigMap' | 'Job'): Promise<string[]> {
+async function listCreated(kind: 'ConfigMap' | 'Job'): Promise<string[]> {
   const { items } = await stack.kube.list(
     { apiVersion: kind === 'Job' ? 'batch/v1' : 'v1', kind },
     { namespace: stack.namespace, labelSelector: 'big' },
@@ -83,7 +83,7 @@ const isWaiting = (execution: DRPlanExecution | undefined): boolean =>
   execution?.status?.temporal === undefined && !isTerminalExecution(execution?.status?.phase);
 
 /** Asserts that the given executions had each effect once, and that no other execution had any. */
-async function expectEffects(ended: readonly (Load & { index: number })[]): Promise<void> {
+async function expectEffects(ended: readonly (LoadExecution & { index: number })[]): Promise<void> {
   const names = ended.map(({ name }) => name);
   const called = new Map<string, Set<string | undefined>>();
   for (const { path, key } of recorder.requests.filter(({ path: at }) => at.startsWith('/burst/'))) {
@@ -94,8 +94,8 @@ async function expectEffects(ended: readonly (Load & { index: number })[]): Prom
   expect([...called].filter(([, keys]) => keys.size !== 1)).toEqual([]);
   const withObject = ended.filter(({ index }) => hasObject(index)).map(({ name }) => name);
   const withJob = ended.filter(({ index }) => hasJob(index)).map(({ name }) => name);
-  expect(await made('ConfigMap')).toEqual(withObject.sort());
-  expect(await made('Job')).toEqual(withJob.sort());
+  expect(await listCreated('ConfigMap')).toEqual(withObject.sort());
+  expect(await listCreated('Job')).toEqual(withJob.sort());
 }
 
 describe('executions that share plans', () => {
@@ -107,29 +107,31 @@ describe('executions that share plans', () => {
 
   it('each run or are rejected because the plan is busy, with none lost and each effect once [S6.12]', async () => {
     const plans = Array.from({ length: Math.min(SIZES.plans, SIZES.executions) }, (_, index) => `p-${index}`);
-    await prepare(stack, workflows(), plans);
+    await createLoadPlans(stack, workflows(), plans);
     const load = Array.from({ length: SIZES.executions }, (_, index) => ({
       name: `e-${index}`,
       plan: `p-${index % plans.length}`,
       index: index % plans.length,
     }));
     const begun = performance.now();
-    const running = await createAll(stack, load, { rerun: 'Allowed', startDeadlineSeconds: 86_400 });
-    tell(`${load.length} executions of ${plans.length} plans created in ${running.createdIn.toFixed(0)} s`);
+    const running = await createExecutions(stack, load, { rerun: 'Allowed', startDeadlineSeconds: 86_400 });
+    logResult(
+      `${load.length} executions of ${plans.length} plans created in ${running.createdIn.toFixed(0)} s`,
+    );
     await running.whenEnded(load.length - running.refused.size);
-    tell(`drained after ${((performance.now() - begun) / 1000).toFixed(0)} s`);
+    logResult(`drained after ${((performance.now() - begun) / 1000).toFixed(0)} s`);
     const statusOf = (name: string): DRPlanExecution['status'] =>
       running.watch.objects.get(name)?.object.status;
     await running.close();
     const ran = load.filter(({ name }) => statusOf(name)?.phase === 'Succeeded');
-    tell(
+    logResult(
       `${ran.length} ran, ${running.refused.size} were rejected by admission, ${load.length - ran.length - running.refused.size} found their plan busy`,
     );
     for (const { name, plan } of load) {
       const status = statusOf(name);
       if (status?.phase === 'Succeeded') continue;
-      const said = running.refused.get(name) ?? status?.message;
-      expect(said, name).toMatch(new RegExp(`plan "${plan}" is in use: .*"e-\\d+"`));
+      const message = running.refused.get(name) ?? status?.message;
+      expect(message, name).toMatch(new RegExp(`plan "${plan}" is in use: .*"e-\\d+"`));
       if (status !== undefined) expect(condition({ status }, 'Succeeded')?.reason).toBe('PlanBusy');
     }
     // Each plan runs at least one execution, no matter how many arrive at once.
@@ -156,16 +158,16 @@ describe('executions that each have their own plan', () => {
       plan: `p-${index}`,
       index,
     }));
-    const long = MOMENTS.map((_, index) => ({ name: `long-${index}`, plan: `long-${index}` }));
+    const long = CANCEL_POINTS.map((_, index) => ({ name: `long-${index}`, plan: `long-${index}` }));
     const endless = http('call', `${recorder.url}/long/{{ .executionName }}?delay=86400000`, {
       timeout: '24h',
     });
-    await prepare(
+    await createLoadPlans(
       stack,
       workflows(),
       load.map(({ plan }) => plan),
     );
-    await prepare(
+    await createLoadPlans(
       stack,
       [{ name: 'endless', spec: { actions: [endless] } }],
       long.map(({ plan }) => plan),
@@ -176,25 +178,25 @@ describe('executions that each have their own plan', () => {
         timeout: 120_000,
       })
       .toBe(long.length);
-    await sleep(CALM_MS);
+    await sleep(IDLE_MS);
 
-    const [limits, asked] = [
-      { bridge: await memoryLimit('bridge'), worker: await memoryLimit('worker') },
-      await answers(stack.kube),
+    const [limits, countersBefore] = [
+      { bridge: await readMemoryLimit('bridge'), worker: await readMemoryLimit('worker') },
+      await readApiServerCounters(stack.kube),
     ];
-    const before = await lookAtMemory(endpoints);
-    tell(`before: ${memoryText(before)}`);
+    const before = await readMemoryUsage(endpoints);
+    logResult(`before: ${formatMemory(before)}`);
     const begun = performance.now();
-    const running = await createAll(stack, load, { startDeadlineSeconds: 86_400 });
+    const running = await createExecutions(stack, load, { startDeadlineSeconds: 86_400 });
     const rate = load.length / running.createdIn;
-    tell(
-      `${load.length} executions created in ${running.createdIn.toFixed(0)} s (${rate.toFixed(0)}/s); ${running.openThen} unfinished at that point, ${running.again} requests retried`,
+    logResult(
+      `${load.length} executions created in ${running.createdIn.toFixed(0)} s (${rate.toFixed(0)}/s); ${running.unfinishedAfterCreation} unfinished at that point, ${running.retries} requests retried`,
     );
 
     const waits: { what: string; seconds: number }[] = [];
     const withdrawn = new Set<string>();
-    for (const [index, part] of MOMENTS.entries()) {
-      await running.whenEnded(Math.floor(load.length * part));
+    for (const [index, fraction] of CANCEL_POINTS.entries()) {
+      await running.whenEnded(Math.floor(load.length * fraction));
       const last = [...load].reverse().find(({ name }) => isWaiting(running.watch.objects.get(name)?.object));
       const cancelled = [
         { what: 'runs', name: `long-${index}` },
@@ -203,9 +205,11 @@ describe('executions that each have their own plan', () => {
       if (last !== undefined) withdrawn.add(last.name);
       await Promise.all(
         cancelled.map(async ({ what, name }) => {
-          const seconds = await cancel(stack, running.watch, name);
+          const seconds = await cancelAndMeasure(stack, running.watch, name);
           const { status } = running.watch.objects.get(name)?.object ?? {};
-          tell(`after ${part * 100}%: cancelled an execution that ${what} in ${seconds.toFixed(1)} s`);
+          logResult(
+            `after ${fraction * 100}%: cancelled an execution that ${what} in ${seconds.toFixed(1)} s`,
+          );
           expect(status?.phase).toBe('Cancelled');
           waits.push({ what, seconds });
         }),
@@ -213,13 +217,13 @@ describe('executions that each have their own plan', () => {
     }
     await running.whenEnded(load.length);
     const seconds = (performance.now() - begun) / 1000;
-    const peak = await lookAtMemory(endpoints);
-    tell(`drained after ${seconds.toFixed(0)} s: ${memoryText(peak)}`);
-    await sleep(CALM_MS);
-    const after = await lookAtMemory(endpoints);
-    tell(`idle: ${memoryText(after)}`);
-    const more = difference(await answers(stack.kube), asked);
-    tell(`API server responses: ${JSON.stringify(more)}`);
+    const peak = await readMemoryUsage(endpoints);
+    logResult(`drained after ${seconds.toFixed(0)} s: ${formatMemory(peak)}`);
+    await sleep(IDLE_MS);
+    const after = await readMemoryUsage(endpoints);
+    logResult(`idle: ${formatMemory(after)}`);
+    const counters = subtractCounters(await readApiServerCounters(stack.kube), countersBefore);
+    logResult(`API server responses: ${JSON.stringify(counters)}`);
     await running.close();
 
     const phases = load.map(({ name }) => [name, running.watch.objects.get(name)?.object.status?.phase]);
@@ -229,14 +233,16 @@ describe('executions that each have their own plan', () => {
       [],
     );
     // The load exceeded the capacity, so some executions had to wait.
-    expect(running.openThen).toBeGreaterThan(load.length / 2);
+    expect(running.unfinishedAfterCreation).toBeGreaterThan(load.length / 2);
     expect(waits.filter(({ what }) => what === 'waits')).not.toEqual([]);
     for (const wait of waits)
       expect(wait.seconds, `cancellation of an execution that ${wait.what}`).toBeLessThan(CANCEL_SECONDS);
-    for (const program of ['bridge', 'worker'] as const) {
-      expect(peak[program]?.peakMiB ?? 0, `peak memory of the ${program}`).toBeLessThan(limits[program]);
+    for (const component of ['bridge', 'worker'] as const) {
+      expect(peak[component]?.peakMiB ?? 0, `peak memory of the ${component}`).toBeLessThan(
+        limits[component],
+      );
     }
-    expect(after.bridge?.rssMiB ?? 0).toBeLessThan((before.bridge?.rssMiB ?? 1) * FLAT);
-    expect((more.refused ?? 0) / (more.all ?? 1), 'fraction of 429 responses').toBeLessThan(0.01);
+    expect(after.bridge?.rssMiB ?? 0).toBeLessThan((before.bridge?.rssMiB ?? 1) * MAX_MEMORY_GROWTH);
+    expect((counters.refused ?? 0) / (counters.all ?? 1), 'fraction of 429 responses').toBeLessThan(0.01);
   });
 });

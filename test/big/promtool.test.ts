@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
-import { ALERTS, DASHBOARDS } from '../../scripts/observability/files.js';
+import { ALERTS_FILE, DASHBOARDS } from '../../scripts/observability/files.js';
 import { openPromtool } from '../support/promtool.js';
 import type { Promtool } from '../support/promtool.js';
 import { servers } from '../support/servers.js';
@@ -34,7 +34,7 @@ describe.each(['bridge', 'worker'] as const)('the metrics of the %s [S5.54]', (p
 
 describe('alert rules', () => {
   it('pass promtool check rules', async () => {
-    const { code, text } = await promtool.run(['check', 'rules', '--lint=all', '--lint-fatal', ALERTS]);
+    const { code, text } = await promtool.run(['check', 'rules', '--lint=all', '--lint-fatal', ALERTS_FILE]);
     expect(text).toMatch(/SUCCESS: \d+ rules found/);
     expect(code, text).toBe(0);
   });

@@ -14,16 +14,16 @@ import { keyOf } from '../../kube/client.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import { loadKubeConfig } from '../../kube/config.js';
 import type { KubeObject } from '../../kube/object.js';
-import { MAX_OPEN_MS, openHelm } from '../../scripts/chart/helm.js';
-import { CHART, rendered } from '../../scripts/chart/renders.js';
-import { TARGETS } from '../../scripts/release/command-line.js';
+import { HELM_INSTALL_TIMEOUT_MS, openHelm } from '../../scripts/chart/helm.js';
+import { CHART, renderChart } from '../../scripts/chart/renders.js';
+import { RELEASE_TARGETS } from '../../scripts/release/command-line.js';
 import { servers } from '../support/servers.js';
 
 const run = promisify(execFile);
 const IMAGE = 'registry.example.com/team/drover';
 const MAX_BUFFER = 64 << 20;
 const ARCHITECTURES: Record<string, string> = { x64: 'amd64', arm64: 'arm64' };
-const here = `${process.platform}-${ARCHITECTURES[process.arch] ?? process.arch}`;
+const hostTarget = `${process.platform}-${ARCHITECTURES[process.arch] ?? process.arch}`;
 const { version } = JSON.parse(await readFile('package.json', 'utf8')) as { version: string };
 
 let scratch: string;
@@ -38,22 +38,22 @@ beforeAll(async () => {
   await run(process.execPath, ['dist/scripts/release.js', '--dry', '--to', release, '--image', IMAGE], {
     maxBuffer: MAX_BUFFER,
   });
-}, MAX_OPEN_MS);
+}, HELM_INSTALL_TIMEOUT_MS);
 afterAll(() => rm(scratch, { recursive: true, force: true }));
 
 describe('a release', () => {
   it('contains all files, their checksums and a signature of the checksums', async () => {
     const names = await readdir(release);
     const checked = ['SHA256SUMS', 'SHA256SUMS.minisig', 'drover.pub'];
-    const made = [
-      ...TARGETS.map(({ name }) => `${archiveOf(name)}.tar.gz`),
+    const artifacts = [
+      ...RELEASE_TARGETS.map(({ name }) => `${archiveOf(name)}.tar.gz`),
       ...[`drover-${version}-source.tar.gz`, `drover-${version}.tgz`, `drover-crds-${version}.yaml`],
       `drover-${version}-manual.tar.gz`,
       ...['dr.yaml', 'drover.cdx.json', 'NOTES.md'],
     ];
-    expect(names.sort()).toEqual([...made, ...checked].sort());
+    expect(names.sort()).toEqual([...artifacts, ...checked].sort());
     const sums = await readFile(file('SHA256SUMS'), 'utf8');
-    for (const name of made) {
+    for (const name of artifacts) {
       const digest = createHash('sha256')
         .update(await readFile(file(name)))
         .digest('hex');
@@ -84,14 +84,14 @@ describe('a release', () => {
 
   it('is reproducible, except for its signature', async () => {
     const again = join(scratch, 'again');
-    const args = ['dist/scripts/release.js', '--dry', '--to', again, '--only', here];
+    const args = ['dist/scripts/release.js', '--dry', '--to', again, '--only', hostTarget];
     await run(process.execPath, args, { maxBuffer: MAX_BUFFER });
     for (const name of [`drover-${version}-source.tar.gz`, `drover-crds-${version}.yaml`, 'NOTES.md'])
       expect(await readFile(join(again, name)), name).toEqual(await readFile(file(name)));
   });
 
   it("has an SBOM in each archive, and only the native module of the archive's platform", async () => {
-    for (const { name, platform } of TARGETS) {
+    for (const { name, platform } of RELEASE_TARGETS) {
       const { stdout } = await run('tar', ['-tzf', file(`${archiveOf(name)}.tar.gz`)], {
         maxBuffer: MAX_BUFFER,
       });
@@ -123,12 +123,12 @@ describe('the CLI in an archive', () => {
     return stdout;
   };
   beforeAll(async () => {
-    await run('tar', ['-xzf', file(`${archiveOf(here)}.tar.gz`), '-C', scratch]);
-    folder = join(scratch, archiveOf(here));
+    await run('tar', ['-xzf', file(`${archiveOf(hostTarget)}.tar.gz`), '-C', scratch]);
+    folder = join(scratch, archiveOf(hostTarget));
   });
 
   it('runs through symlinks, also as a kubectl plugin', async () => {
-    await symlink(join(archiveOf(here), 'kubectl-dr'), join(scratch, 'kubectl-dr'));
+    await symlink(join(archiveOf(hostTarget), 'kubectl-dr'), join(scratch, 'kubectl-dr'));
     await symlink(join(scratch, 'kubectl-dr'), join(scratch, 'kubectl-dr-again'));
     expect((await drover(['--version'])).trim()).toBe(version);
     expect(await drover(['--help'], join(scratch, 'kubectl-dr-again'))).toContain('Usage: kubectl dr ');
@@ -168,16 +168,16 @@ describe('the chart and CRDs of a release', () => {
     const packed = file(`drover-${version}.tgz`);
     const args = ['--namespace', 'drover-system', '--set', 'crds.install=true'];
     expect(await helm.output(['template', 'drover', packed, ...args])).toBe(
-      await rendered(helm, '--set', `crds.install=true,image.repository=${IMAGE}`),
+      await renderChart(helm, '--set', `crds.install=true,image.repository=${IMAGE}`),
     );
     expect(await helm.output(['show', 'chart', packed])).toBe(await helm.output(['show', 'chart', CHART]));
     const kube = createKubeClient(loadKubeConfig({ file: servers.kubeconfig }));
     const documents = parseAllDocuments(await readFile(file(`drover-crds-${version}.yaml`), 'utf8'));
-    const definitions = documents.map((document) => document.toJS() as KubeObject);
-    expect(definitions.length).toBeGreaterThan(3);
-    for (const definition of definitions) {
+    const crds = documents.map((document) => document.toJS() as KubeObject);
+    expect(crds.length).toBeGreaterThan(3);
+    for (const crd of crds) {
       const options = { kind: 'apply', dryRun: true, force: true, fieldManager: 'release-test' } as const;
-      await kube.patch(keyOf(definition), definition, options);
+      await kube.patch(keyOf(crd), crd, options);
     }
   });
 });

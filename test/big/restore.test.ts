@@ -18,38 +18,41 @@ import type { KubeObject } from '../../kube/object.js';
 import { down, up } from '../../local/index.js';
 import type { UpResult } from '../../local/index.js';
 import { droverIn } from '../support/drover.js';
-import { heal, kill } from '../support/parts.js';
+import { restartDeadComponents, kill } from '../support/parts.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { startSecondTemporal } from '../support/second-temporal.js';
 import { servers } from '../support/servers.js';
 import { condition, http, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { tell } from './sizes.js';
+import { logResult } from './sizes.js';
 
 const SECRET = 'site';
 const SITE_NAMESPACE = 'default';
 /** Sweep often: the test can only show that the bridge leaves a run alone after a sweep has happened. */
-const SWEEPS_OFTEN = { DROVER_ORPHAN_INTERVAL: '500ms', DROVER_ORPHAN_CONFIRM: '1s' };
+const FAST_SWEEP_ENV = { DROVER_ORPHAN_INTERVAL: '500ms', DROVER_ORPHAN_CONFIRM: '1s' };
 
 let stack: Stack;
 let recorder: Recorder;
 /** The surviving cluster, which holds the objects that the plans change. */
 let site: UpResult & { dataDir: string; kube: KubeClient };
 let archive: string;
-const planes: string[] = [];
+const dataDirs: string[] = [];
 /** Executions by plan: one for each restore, one that is still waiting, and one for the loss of Temporal. */
 const ran = new Map<string, DRPlanExecution>();
 
 const newDataDir = async (): Promise<string> => {
   const dataDir = await mkdtemp(join(tmpdir(), 'drover-plane-'));
-  planes.push(dataDir);
+  dataDirs.push(dataDir);
   return dataDir;
 };
 const connect = (kubeconfig: string): KubeClient => createKubeClient(loadKubeConfig({ file: kubeconfig }));
 
 /** Starts a control plane, with a new or the existing Temporal server, and optionally a bridge and a worker. */
-const plane = (dataDir: string, options: { temporal?: string; programs: boolean }): Promise<UpResult> =>
+const startControlPlane = (
+  dataDir: string,
+  options: { temporal?: string; programs: boolean },
+): Promise<UpResult> =>
   up({
     dataDir,
     ephemeral: true,
@@ -59,18 +62,18 @@ const plane = (dataDir: string, options: { temporal?: string; programs: boolean 
       temporalNamespace: servers.temporalNamespace,
     }),
     ...(options.programs && {
-      bridge: { command: process.execPath, args: ['dist/programs/crd-bridge.js'], env: SWEEPS_OFTEN },
+      bridge: { command: process.execPath, args: ['dist/programs/crd-bridge.js'], env: FAST_SWEEP_ENV },
       worker: { command: process.execPath, args: ['dist/programs/worker.js'] },
     }),
     progress: () => undefined,
   });
 
-const onSite = async (name: string): Promise<unknown> => {
+const readSiteValue = async (name: string): Promise<unknown> => {
   const key = { apiVersion: 'v1', kind: 'ConfigMap', namespace: SITE_NAMESPACE, name };
   return (await site.kube.get<KubeObject & { data?: Record<string, string> }>(key))?.data?.['at'];
 };
 /** Creates the team's own Secret, which a Drover backup does not include. */
-const giveSecret = async (kube: KubeClient): Promise<void> => {
+const createSiteSecret = async (kube: KubeClient): Promise<void> => {
   await kube.create({
     apiVersion: 'v1',
     kind: 'Secret',
@@ -93,7 +96,7 @@ async function runMove(plan: string): Promise<void> {
   await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}/call`, { rollback }), flip]);
   const ended = await stack.ended(await stack.execute(plan));
   expect(ended.status?.phase, ended.status?.message).toBe('Succeeded');
-  expect(await onSite(plan)).toBe('b');
+  expect(await readSiteValue(plan)).toBe('b');
   ran.set(plan, ended);
 }
 
@@ -109,7 +112,7 @@ beforeAll(async () => {
     progress: () => undefined,
   });
   site = { ...result, dataDir, kube: connect(result.kubeconfig) };
-  await giveSecret(stack.kube);
+  await createSiteSecret(stack.kube);
   for (const plan of ['both-lost', 'plane-lost', 'temporal-lost']) await runMove(plan);
   await stack.simplePlan('waits', [{ name: 'wait', type: 'Wait', wait: { duration: '24h' } }]);
   const waiting = await stack.until(
@@ -123,13 +126,13 @@ beforeAll(async () => {
   expect(taken.err).toContain('executions had not finished');
 });
 afterAll(async () => {
-  for (const dataDir of planes) await down({ dataDir, progress: () => undefined }).catch(() => undefined);
+  for (const dataDir of dataDirs) await down({ dataDir, progress: () => undefined }).catch(() => undefined);
   await stack?.close();
   await recorder?.close();
 });
 
 /** Reads an object of the test namespace from the given control plane. */
-const there = (kube: KubeClient, kind: string, name: string) => ({
+const objectIn = (kube: KubeClient, kind: string, name: string) => ({
   get: async <T>(): Promise<T> => {
     const found = await kube.get<T>({ apiVersion: API_VERSION, kind, namespace: stack.namespace, name });
     if (found === undefined) throw new Error(`${kind} ${name} does not exist`);
@@ -137,7 +140,7 @@ const there = (kube: KubeClient, kind: string, name: string) => ({
   },
 });
 const executionIn = (kube: KubeClient, plan: string): Promise<DRPlanExecution> =>
-  there(kube, 'DRPlanExecution', ran.get(plan)?.metadata.name ?? '').get<DRPlanExecution>();
+  objectIn(kube, 'DRPlanExecution', ran.get(plan)?.metadata.name ?? '').get<DRPlanExecution>();
 
 async function revertIn(kube: KubeClient, plan: string): Promise<DRPlanExecution> {
   const name = `${plan}-revert`;
@@ -152,7 +155,7 @@ async function revertIn(kube: KubeClient, plan: string): Promise<DRPlanExecution
     },
   });
   return poll(
-    () => there(kube, 'DRPlanExecution', name).get<DRPlanExecution>(),
+    () => objectIn(kube, 'DRPlanExecution', name).get<DRPlanExecution>(),
     ({ status }) => ['Succeeded', 'Failed', 'Cancelled'].includes(status?.phase ?? ''),
   );
 }
@@ -166,7 +169,7 @@ async function expectReverted(kube: KubeClient, plan: string): Promise<void> {
   const revert = await revertIn(kube, plan);
   expect(revert.status, revert.status?.message).toMatchObject({ phase: 'Succeeded' });
   expect(condition(await executionIn(kube, plan), 'FullyReverted')).toMatchObject({ status: 'True' });
-  expect(await onSite(plan)).toBe('a');
+  expect(await readSiteValue(plan)).toBe('a');
   expect(recorder.effects(`/${plan}/undo`)).toBe(1);
   expect(recorder.of(`/${plan}/call`)).toHaveLength(1);
 }
@@ -175,12 +178,12 @@ async function expectReverted(kube: KubeClient, plan: string): Promise<void> {
 async function expectRevertedHere(plan: string): Promise<void> {
   const revert = await revertIn(stack.kube, plan);
   expect(revert.status, revert.status?.message).toMatchObject({ phase: 'Succeeded' });
-  expect(await onSite(plan)).toBe('a');
+  expect(await readSiteValue(plan)).toBe('a');
   expect(recorder.effects(`/${plan}/undo`)).toBe(1);
 }
 
 /** Asserts that the copy of the execution that was active at backup time has failed, and that its plan is unlocked. */
-async function expectOver(kube: KubeClient): Promise<void> {
+async function expectLiveRunFailed(kube: KubeClient): Promise<void> {
   const copy = await poll(
     () => executionIn(kube, 'waits'),
     ({ status }) => status?.phase === 'Failed',
@@ -189,7 +192,7 @@ async function expectOver(kube: KubeClient): Promise<void> {
   expect(copy.status?.message).toContain(
     `it was running as "${ran.get('waits')?.status?.temporal?.workflowId ?? ''}"`,
   );
-  const plan = await there(kube, 'DRPlan', 'waits').get<{ status?: { currentExecution?: unknown } }>();
+  const plan = await objectIn(kube, 'DRPlan', 'waits').get<{ status?: { currentExecution?: unknown } }>();
   expect(plan.status?.currentExecution).toBeUndefined();
 }
 
@@ -197,7 +200,7 @@ describe('a restore', () => {
   it('into an empty control plane and Temporal, with a running bridge, yields records that can be reverted [S5.60]', async () => {
     const dataDir = await newDataDir();
     const began = performance.now();
-    const { kubeconfig, endpoints } = await plane(dataDir, { programs: true });
+    const { kubeconfig, endpoints } = await startControlPlane(dataDir, { programs: true });
     const kube = connect(kubeconfig);
     const isUp = performance.now();
     const missing = await droverIn(dataDir, 'restore', archive, '--yes');
@@ -206,13 +209,13 @@ describe('a restore', () => {
     const restored = await droverIn(dataDir, 'restore', archive, '--create-namespaces', '--yes');
     expect(restored, restored.err).toMatchObject({ code: 0 });
     const isRestored = performance.now();
-    await giveSecret(kube);
-    await expectOver(kube);
+    await createSiteSecret(kube);
+    await expectLiveRunFailed(kube);
     await expectReverted(kube, 'both-lost');
-    tell(
+    logResult(
       `both lost: up ${((isUp - began) / 1000).toFixed(1)} s, restored ${((isRestored - isUp) / 1000).toFixed(1)} s, reverted ${((performance.now() - isRestored) / 1000).toFixed(1)} s`,
     );
-    const plan = await there(kube, 'DRPlan', 'plane-lost').get<{ status?: object }>();
+    const plan = await objectIn(kube, 'DRPlan', 'plane-lost').get<{ status?: object }>();
     expect(plan.status).toMatchObject({ phase: 'Executed' });
     // Only the revert has run in the new Temporal server.
     const connection = await Connection.connect({ address: endpoints.temporal });
@@ -228,19 +231,19 @@ describe('a restore', () => {
   it('into an empty control plane with the old Temporal lists the open runs and never sweeps them [S5.60]', async () => {
     const dataDir = await newDataDir();
     const old = ran.get('waits')?.status?.temporal?.workflowId ?? '';
-    const { kubeconfig } = await plane(dataDir, { temporal: servers.temporal, programs: false });
+    const { kubeconfig } = await startControlPlane(dataDir, { temporal: servers.temporal, programs: false });
     const kube = connect(kubeconfig);
     const restored = await droverIn(dataDir, 'restore', archive, '--create-namespaces', '--yes');
     expect(restored, restored.err).toMatchObject({ code: 0 });
     const id = clusterId(await readClusterUid(stack.kube));
     expect(restored.out).toContain(`was Running at backup time: ${stack.namespace}/`);
     expect(restored.out).toMatch(new RegExp(`open Temporal runs of cluster ${id}: .*${old}`));
-    await giveSecret(kube);
-    await plane(dataDir, { temporal: servers.temporal, programs: true });
-    await expectOver(kube);
+    await createSiteSecret(kube);
+    await startControlPlane(dataDir, { temporal: servers.temporal, programs: true });
+    await expectLiveRunFailed(kube);
     await expectReverted(kube, 'plane-lost');
 
-    const orphan = await leaveOrphan(kube);
+    const orphan = await createOrphanRun(kube);
     await poll(
       () => stack.temporal.workflow.getHandle(orphan).describe(),
       ({ status }) => status.name !== 'RUNNING',
@@ -257,7 +260,7 @@ describe('a restore', () => {
     try {
       const elsewhere = { TEMPORAL_ADDRESS: second.address };
       await kill('bridge', 'worker');
-      await heal(elsewhere, elsewhere);
+      await restartDeadComponents(elsewhere, elsewhere);
       const running = ran.get('waits')!;
       const stuck = await stack.until(
         running,
@@ -285,7 +288,7 @@ describe('a restore', () => {
  * Starts a run in the new cluster and force-deletes its execution, so that the bridge sweeps it. @returns the workflow
  * ID
  */
-async function leaveOrphan(kube: KubeClient): Promise<string> {
+async function createOrphanRun(kube: KubeClient): Promise<string> {
   const { namespace } = stack;
   const key = { apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name: 'orphan' };
   await kube.create({

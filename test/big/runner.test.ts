@@ -4,28 +4,28 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { pollFor } from '../support/poll.js';
 import {
-  createRig,
-  gone,
-  kill,
-  verdictOf,
-  type Piece,
+  createRunnerTestEnv,
+  waitForProcessExit,
+  signalIfAlive,
+  getOperationVerdict,
+  type TestOperation,
   type PlanCache,
-  type Rig,
+  type RunnerTestEnv,
 } from '../terraform/support/rig.js';
-import { noting } from '../terraform/support/configurations.js';
-import { tell } from './sizes.js';
+import { recordingResource } from '../terraform/support/configurations.js';
+import { logResult } from './sizes.js';
 
-const STRIKES = 60;
+const KILLS = 60;
 const RESOURCES = 8;
 /** Set `DROVER_BIG_SEED` to reproduce a run. */
 const SEED = Number(process.env.DROVER_BIG_SEED ?? Date.now() % 1_000_000);
 
-let rig: Rig;
+let env: RunnerTestEnv;
 const plans: PlanCache = new Map();
 beforeEach(async () => {
-  rig = await createRig(plans);
+  env = await createRunnerTestEnv(plans);
 });
-afterEach(() => rig.close());
+afterEach(() => env.close());
 
 /** A seeded generator of numbers from 0 to 1. */
 function random(seed: number): () => number {
@@ -38,11 +38,11 @@ function random(seed: number): () => number {
 
 /** Resources that are created in sequence, so that a kill can fall between any two of them. */
 const chain = Array.from({ length: RESOURCES }, (_, index) =>
-  noting(`r${index}`, { seconds: 0.1, ...(index > 0 && { after: `r${index - 1}` }) }),
+  recordingResource(`r${index}`, { seconds: 0.1, ...(index > 0 && { after: `r${index - 1}` }) }),
 ).join('');
 
 /** Does what a worker does until the operation is over: salvages it, and restarts the runner if it has not begun. */
-async function settle(apply: Piece): Promise<void> {
+async function recoverOperation(apply: TestOperation): Promise<void> {
   for (;;) {
     const end = await apply.salvage();
     if (end.kind === 'over' || end.kind === 'revoked') return;
@@ -51,17 +51,17 @@ async function settle(apply: Piece): Promise<void> {
   }
 }
 
-async function checkNothingLost(apply: Piece): Promise<string> {
+async function checkNothingLost(apply: TestOperation): Promise<string> {
   const record = await apply.record();
-  const created = await rig.happened('created');
+  const created = await env.readLines('created');
   expect(created).toEqual([...new Set(created)]);
   if (record.state === 'revoked') {
     expect(created).toEqual([]);
     return 'revoked';
   }
   const result = await apply.result();
-  const verdict = verdictOf(result);
-  const inState = (await rig.stateResources()).map(({ name }) => name);
+  const verdict = getOperationVerdict(result);
+  const inState = (await env.stateResources()).map(({ name }) => name);
   const inDoubt = result.inDoubt.map(({ address }) => address.replace('terraform_data.', ''));
   // Every created resource is in the final state or is reported as in doubt.
   for (const name of created) expect([...inState, ...inDoubt]).toContain(name);
@@ -74,31 +74,31 @@ async function checkNothingLost(apply: Piece): Promise<string> {
     : `${verdict.phase} ${'reason' in verdict ? verdict.reason : ''}`;
 }
 
-it(`loses and repeats nothing in ${STRIKES} kills at random times [T8.6] [T8.9] [T16.2]`, async () => {
-  tell(`seed ${SEED}`);
+it(`loses and repeats nothing in ${KILLS} kills at random times [T8.6] [T8.9] [T16.2]`, async () => {
+  logResult(`seed ${SEED}`);
   const next = random(SEED);
-  const ends: Record<string, number> = {};
-  for (let strike = 0; strike < STRIKES; strike += 1) {
-    await rig.close();
-    rig = await createRig(plans);
-    const apply = await rig.planned({ files: chain });
+  const outcomes: Record<string, number> = {};
+  for (let round = 0; round < KILLS; round += 1) {
+    await env.close();
+    env = await createRunnerTestEnv(plans);
+    const apply = await env.prepareApply({ files: chain });
     const pid = await apply.start();
     await sleep(next() * 3000);
     const target = next();
     const engine = await apply.enginePid();
-    if (target < 0.4 || engine === undefined) kill(pid, 'SIGKILL');
-    else if (target < 0.7) kill(engine, 'SIGKILL');
+    if (target < 0.4 || engine === undefined) signalIfAlive(pid, 'SIGKILL');
+    else if (target < 0.7) signalIfAlive(engine, 'SIGKILL');
     else {
-      kill(pid, 'SIGKILL');
-      kill(engine, 'SIGKILL');
+      signalIfAlive(pid, 'SIGKILL');
+      signalIfAlive(engine, 'SIGKILL');
     }
-    await gone(pid);
-    await settle(apply);
+    await waitForProcessExit(pid);
+    await recoverOperation(apply);
     const end = await checkNothingLost(apply);
-    ends[end] = (ends[end] ?? 0) + 1;
+    outcomes[end] = (outcomes[end] ?? 0) + 1;
   }
-  tell(JSON.stringify(ends));
-  expect(Object.keys(ends).length).toBeGreaterThan(1);
+  logResult(JSON.stringify(outcomes));
+  expect(Object.keys(outcomes).length).toBeGreaterThan(1);
 });
 
 it.each(
@@ -114,13 +114,13 @@ it.each(
     'PUT result',
   ].flatMap((request) => [[request, 'before'] as const, [request, 'after'] as const]),
 )('loses nothing if the runner dies at %s, %s the response [T16.2]', async (request, when) => {
-  const apply = await rig.planned({ files: chain });
-  const struck = rig.killAt(apply, request, when);
+  const apply = await env.prepareApply({ files: chain });
+  const killed = env.killAt(apply, request, when);
   const pid = await apply.start();
-  await struck;
-  await gone(pid);
-  rig.heal();
-  await settle(apply);
+  await killed;
+  await waitForProcessExit(pid);
+  env.clearFaults();
+  await recoverOperation(apply);
   expect(await checkNothingLost(apply)).not.toBe('');
 });
 
@@ -132,20 +132,20 @@ it('a plan whose runner dies at any request is lost or revoked, and leaves no en
     'GET artefact/planJson',
     'PUT result',
   ]) {
-    const plan = await rig.plan({ files: chain });
-    const struck = rig.killAt(plan, request, 'before');
+    const plan = await env.plan({ files: chain });
+    const killed = env.killAt(plan, request, 'before');
     const pid = await plan.start();
-    await struck;
-    await gone(pid);
-    rig.heal();
-    await settle(plan);
+    await killed;
+    await waitForProcessExit(pid);
+    env.clearFaults();
+    await recoverOperation(plan);
     expect(['revoked', 'lost', 'ended']).toContain((await plan.record()).state);
   }
 });
 
 it('mirrors and finalizes a state of almost 256 MiB with little runner memory [T8.4]', async () => {
-  const apply = await rig.planned({
-    files: `variable "pad" { default = "" }\n${noting('first')}\nresource "terraform_data" "large" {\n  depends_on = [terraform_data.first]\n  input      = join(terraform_data.first.id, [for i in range(130) : var.pad])\n}\n${noting('last', { seconds: 2, after: 'large' })}`,
+  const apply = await env.prepareApply({
+    files: `variable "pad" { default = "" }\n${recordingResource('first')}\nresource "terraform_data" "large" {\n  depends_on = [terraform_data.first]\n  input      = join(terraform_data.first.id, [for i in range(130) : var.pad])\n}\n${recordingResource('last', { seconds: 2, after: 'large' })}`,
     variables: [{ key: 'pad', value: 'x'.repeat(1_000_000) }],
   });
   const pid = await apply.start();
@@ -160,19 +160,21 @@ it('mirrors and finalizes a state of almost 256 MiB with little runner memory [T
     },
     600_000,
   );
-  expect(verdictOf(result)).toEqual({ phase: 'applied' });
-  expect((await rig.state())!.bytes.length).toBeGreaterThan(260_000_000);
-  tell(`runner: ${Math.round(largest / 1024)} MB at most, ${apply.seen().states.length} contents stored`);
+  expect(getOperationVerdict(result)).toEqual({ phase: 'applied' });
+  expect((await env.state())!.bytes.length).toBeGreaterThan(260_000_000);
+  logResult(
+    `runner: ${Math.round(largest / 1024)} MB at most, ${apply.seen().states.length} contents stored`,
+  );
   expect(largest).toBeGreaterThan(0);
   expect(largest).toBeLessThan(200 * 1024);
 });
 
 it('truncates a 9 MB log line and marks it as truncated [T1.6]', async () => {
-  const plan = await rig.plan({
+  const plan = await env.plan({
     files: `output "long" {\n  value = join("", [for i in range(9) : var.pad])\n}\nvariable "pad" {}\n`,
     variables: [{ key: 'pad', value: 'x'.repeat(1_000_000) }],
   });
   await plan.start();
-  expect(verdictOf(await plan.result())).toEqual({ phase: 'planned', hasChanges: true });
+  expect(getOperationVerdict(await plan.result())).toEqual({ phase: 'planned', hasChanges: true });
   expect(await plan.log()).toMatch(/… \(truncated: the line has 9\d{6} bytes\)\n/);
 });

@@ -24,6 +24,6 @@ export const SIZES = {
   workspaceRuns: size('DROVER_BIG_WORKSPACE_RUNS', 5),
 };
 
-export function tell(text: string): void {
+export function logResult(text: string): void {
   process.stderr.write(`[big] ${text}\n`);
 }

@@ -8,7 +8,7 @@ import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { taskQueues } from '../../workflows/core/contract.js';
 import { WORKFLOW_TYPES } from '../../workflows/plan/contract.js';
-import { heal, kill, mend } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { startSecondTemporal } from '../support/second-temporal.js';
@@ -52,7 +52,7 @@ const prune = async (execution: DRPlanExecution): Promise<void> => {
   await gone(execution);
 };
 /** Recreates an object as a restore from backup would: with a new uid and no status. */
-const put = (object: DRPlanExecution): Promise<DRPlanExecution> => {
+const restore = (object: DRPlanExecution): Promise<DRPlanExecution> => {
   const { resourceVersion: _, ...metadata } = object.metadata;
   return stack.kube.create<DRPlanExecution>({ ...object, metadata } as KubeObject);
 };
@@ -78,7 +78,7 @@ const calledOnce = (name: string) =>
   );
 
 /** Waits until an execution's start deadline has passed. API server timestamps have one-second resolution. */
-const over = (createdAt: string | undefined, seconds: number): Promise<void> =>
+const waitPastDeadline = (createdAt: string | undefined, seconds: number): Promise<void> =>
   sleep(Math.max(0, Date.parse(createdAt ?? '') + (seconds + 1) * 1000 - Date.now()));
 
 describe('a recreated execution', () => {
@@ -89,7 +89,7 @@ describe('a recreated execution', () => {
     expect(first.status?.phase).toBe('Succeeded');
     await prune(first);
     const copies = [
-      await put(first),
+      await restore(first),
       await create(stack, plan, { labels: { 'velero.io/restore-name': 'nightly' } }, { rerun: 'Allowed' }),
       await create(stack, plan, { labels: { 'k10.kasten.io/appName': 'shop' } }, { rerun: 'Allowed' }),
     ];
@@ -136,7 +136,7 @@ describe('a recreated execution', () => {
     // Delete it, wait until it is gone, and recreate it from the earlier read.
     await prune(execution);
     expect(recorder.of(`/${plan}`)[0]?.aborted).toBe(true);
-    const copy = await stack.ended(await put(execution));
+    const copy = await stack.ended(await restore(execution));
     expect(copy.status).toMatchObject({ phase: 'Failed', reason: 'RestoredCopy' });
     expect((await stack.getPlan(plan)).status).toMatchObject({
       phase: 'Ready',
@@ -158,14 +158,14 @@ describe('a recreated execution', () => {
 
 describe('deleting a namespace', () => {
   it('cancels and settles its live run, and leaves nothing running in Temporal [S5.38]', async () => {
-    const going = await openStack('going');
+    const terminating = await openStack('going');
     const plan = unique('going');
-    await going.simplePlan(plan, [call(plan, '?delay=30000')]);
-    const execution = await running(going, await going.execute(plan));
+    await terminating.simplePlan(plan, [call(plan, '?delay=30000')]);
+    const execution = await running(terminating, await terminating.execute(plan));
     await calledOnce(plan);
-    await going.close();
+    await terminating.close();
     await poll(
-      () => stack.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: going.namespace }),
+      () => stack.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: terminating.namespace }),
       (namespace) => namespace === undefined,
     );
     expect(recorder.of(`/${plan}`)[0]?.aborted).toBe(true);
@@ -178,7 +178,7 @@ describe('deleting a namespace', () => {
 });
 
 describe('while the worker is down', () => {
-  afterEach(mend);
+  afterEach(repairStack);
 
   it('a run that is picked up after its deadline does nothing [S5.9]', async () => {
     const plan = unique('untaken');
@@ -187,8 +187,8 @@ describe('while the worker is down', () => {
     const seconds = 4;
     const execution = await stack.execute(plan, { startDeadlineSeconds: seconds });
     const { metadata } = await stack.until(execution, (now) => now.status?.temporal !== undefined);
-    await over(metadata.creationTimestamp, seconds);
-    await heal();
+    await waitPastDeadline(metadata.creationTimestamp, seconds);
+    await restartDeadComponents();
     const ended = await stack.ended(execution);
     expect(ended.status).toMatchObject({ phase: 'Failed', reason: 'StartDeadlineExceeded' });
     expect(ended.status?.message).toContain('create a new execution');
@@ -203,7 +203,7 @@ describe('while the bridge is down', () => {
   afterEach(async () => {
     await replica?.stop();
     replica = undefined;
-    await mend();
+    await repairStack();
   });
 
   /** Starts a run that is still active when the test kills the bridge. */
@@ -261,9 +261,9 @@ describe('while the bridge is down', () => {
       await stack.kube.patch(keyOf(execution), { metadata: { finalizers: null } }, { kind: 'merge' });
       await prune(execution);
     }
-    const copy = await put(replaced);
+    const copy = await restore(replaced);
     await other.close();
-    await over(tooLate.metadata.creationTimestamp, 1);
+    await waitPastDeadline(tooLate.metadata.creationTimestamp, 1);
     replica = await startReplica();
 
     const ended = await unreviewed.ended(tooLate);
@@ -304,7 +304,7 @@ describe('while the bridge is down', () => {
     expect(called(inNamespace)).toMatchObject([{ aborted: true }]);
     await replica.stop();
     replica = undefined;
-    await heal();
+    await restartDeadComponents();
   });
 
   it('a bridge that restarts on a different Temporal changes nothing, and resumes on the right one [S5.15]', async () => {
@@ -332,7 +332,7 @@ describe('while the bridge is down', () => {
       await replica.stop();
       replica = undefined;
       await other.stop();
-      await heal();
+      await restartDeadComponents();
     }
     expect((await unreviewed.ended(execution)).status?.phase).toBe('Succeeded');
     expect(called(execution)).toHaveLength(1);

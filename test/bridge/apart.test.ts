@@ -12,7 +12,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION, FINALIZERS, GROUP, LABELS } from '../../api/core/group.js';
 import type { DRPlan, DRPlanExecution } from '../../api/plan/types.js';
 import { findServingBridge } from '../../client/cli/core/serving-bridge.js';
-import { CLAIM_CONFIG_MAP, createClaimWords } from '../../kube/claim-words.js';
+import { CLAIM_CONFIG_MAP, createClaimTokenStore } from '../../kube/claim-words.js';
 import { createInformer } from '../../kube/informer.js';
 import type { Cacheable } from '../../kube/informer.js';
 import { readEndpoints } from '../../local/endpoints.js';
@@ -107,11 +107,11 @@ describe('drover uninstall', () => {
     { tags: ['nightly'] },
     async () => {
       // Renews the claim as a bridge does every 20 s, but more often.
-      const words = createClaimWords({ kube: stack.kube, namespace: stack.namespace });
+      const claimTokens = createClaimTokenStore({ kube: stack.kube, namespace: stack.namespace });
       let count = 0;
       const renew = async (): Promise<void> => {
-        await words.read();
-        await words.write([`word-${(count += 1)}`]);
+        await claimTokens.read();
+        await claimTokens.write([`word-${(count += 1)}`]);
       };
       await renew();
       const renewing = setInterval(() => void renew(), 400);
@@ -131,13 +131,13 @@ describe('drover uninstall', () => {
       }
       // A stopped bridge no longer renews the claim. The check waits only while another renewal could still arrive.
       let waits = 0;
-      const look = (): Promise<string | undefined> =>
+      const findBridge = (): Promise<string | undefined> =>
         findServingBridge(stack.kube, { claimLivesMs: 2000, onWait: () => (waits += 1) });
-      expect(await poll(look, (found) => found === undefined)).toBeUndefined();
+      expect(await poll(findBridge, (found) => found === undefined)).toBeUndefined();
       // API server timestamps have one-second resolution.
       await sleep(1000);
       waits = 0;
-      expect(await look()).toBeUndefined();
+      expect(await findBridge()).toBeUndefined();
       expect(waits).toBe(0);
       await stack.kube.delete({
         apiVersion: 'v1',
@@ -294,15 +294,15 @@ describe('drover uninstall without a bridge', () => {
         'kept: the CRDs of iac.drover.dev, whose objects will no longer be reconciled',
       ) as string,
     });
-    const kindsOf = async (group: string): Promise<unknown[]> =>
+    const crdsOf = async (group: string): Promise<unknown[]> =>
       (
         await stack.kube.list({ apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' })
       ).items.filter(({ metadata }) => metadata.name.endsWith(group));
-    expect(await kindsOf(GROUP)).toEqual([]);
-    expect(await kindsOf('iac.drover.dev')).toHaveLength(5);
+    expect(await crdsOf(GROUP)).toEqual([]);
+    expect(await crdsOf('iac.drover.dev')).toHaveLength(5);
     await stack.kube.delete({ ...task, ...place });
     expect(await drover('uninstall', '--yes')).toMatchObject({ code: 0 });
-    expect(await kindsOf('iac.drover.dev')).toEqual([]);
+    expect(await crdsOf('iac.drover.dev')).toEqual([]);
     const revisions = await stack.kube.list(
       { apiVersion: 'apps/v1', kind: 'ControllerRevision' },
       { labelSelector: LABELS.snapshot },

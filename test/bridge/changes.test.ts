@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import type { DRPlanExecutionStatus, StageStatus } from '../../api/plan/types.js';
 import type { RunIdentity } from '../../workflows/plan/contract.js';
 import type { MirrorUpdate } from '../../workflows/plan/contract-updates.js';
-import { followChanges } from '../../workflows/plan/changes.js';
+import { trackStageChanges } from '../../workflows/plan/changes.js';
 import { applyMirror } from '../../crd-bridge/plan/status/projection.js';
 
 const now = '2026-01-01T00:00:00.000Z';
@@ -39,25 +39,25 @@ describe('applyMirror', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         const stage = fresh();
-        const changes = followChanges(0, stage);
+        const changes = trackStageChanges(0, stage);
         let status: DRPlanExecutionStatus = { phase: 'Running', stageStatuses: [fresh()] };
         let sequence = 0;
-        const tell = (): void => {
+        const flush = (): void => {
           sequence += 1;
           // Serialize the update, as Temporal does.
           const entry = JSON.parse(JSON.stringify(changes.take())) as MirrorUpdate['stages'][number];
           status = applyMirror(status, update(sequence, { stages: [entry] }), now) ?? status;
         };
-        for (const { workflow, action, phase, tell: now_ } of steps) {
+        for (const { workflow, action, phase, tell: shouldFlush } of steps) {
           const item = stage.workflowExecutions?.[workflow];
           if (item === undefined) throw new Error('no workflow');
           item.message = phase;
           const own = action === undefined ? undefined : item.actionStatuses?.[action];
           if (own !== undefined) own.phase = phase;
           changes.mark(workflow, action);
-          if (now_) tell();
+          if (shouldFlush) flush();
         }
-        tell();
+        flush();
         expect(status.stageStatuses?.[0]).toMatchObject(stage);
       }),
     );

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { request } from 'undici';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { clusterId } from '../../api/core/cluster-id.js';
-import { CLAIM_CONFIG_MAP, createClaimWords } from '../../kube/claim-words.js';
+import { CLAIM_CONFIG_MAP, createClaimTokenStore } from '../../kube/claim-words.js';
 import { readClusterUid } from '../../kube/cluster-id.js';
 import { createClaimNote } from '../../runtime/claim-note.js';
-import { createClusterClaim, REMEMBERED_WORDS } from '../../runtime/cluster-claim.js';
+import { createClusterClaim, REMEMBERED_CLAIM_TOKENS } from '../../runtime/cluster-claim.js';
 import { startDetached, stopProcess } from '../../local/processes.js';
 import type { ProcessRecord } from '../../local/state.js';
 import { freePort } from '../../runtime/free-port.js';
@@ -19,24 +19,24 @@ import type { Stack } from '../support/stack.js';
 import { taskQueues } from '../../workflows/core/contract.js';
 
 let stack: Stack;
-const programs: ProcessRecord[] = [];
+const processes: ProcessRecord[] = [];
 beforeAll(async () => {
   stack = await openStack('identity');
 });
 afterAll(async () => {
-  for (const program of programs) await stopProcess(program, 0);
+  for (const component of processes) await stopProcess(component, 0);
   await stack.close();
 });
 
 /** Starts a component of a second installation, whose cluster has no record of the claim in Temporal. */
-async function startStranger(program: 'crd-bridge' | 'worker'): Promise<string> {
+async function startSecondInstallation(component: 'crd-bridge' | 'worker'): Promise<string> {
   const port = await freePort();
   const folder = await mkdtemp(join(tmpdir(), 'drover-stranger-'));
-  const name = program === 'worker' ? 'worker' : 'bridge';
+  const name = component === 'worker' ? 'worker' : 'bridge';
   const record = await startDetached({
     name,
     command: process.execPath,
-    args: [`dist/programs/${program}.js`],
+    args: [`dist/programs/${component}.js`],
     env: {
       DROVER_KUBECONFIG: servers.kubeconfig,
       DROVER_NAMESPACE: stack.namespace,
@@ -46,7 +46,7 @@ async function startStranger(program: 'crd-bridge' | 'worker'): Promise<string> 
     },
     log: join(folder, 'log'),
   });
-  programs.push(record);
+  processes.push(record);
   await recordServer(folder, name, record);
   return `http://127.0.0.1:${port}`;
 }
@@ -57,14 +57,14 @@ const readiness = async (at: string): Promise<string> => {
 };
 
 it('the second installation reports ClusterIdentityTaken, is not ready and polls for no tasks [S6.18]', async () => {
-  const bridge = await startStranger('crd-bridge');
+  const bridge = await startSecondInstallation('crd-bridge');
   const waiting = (at: string): Promise<string> =>
     poll(
       () => readiness(at).catch(() => ''),
       (text) => text.includes('ClusterIdentityTaken'),
     );
   expect(await waiting(bridge)).toMatch(/restored from the same etcd backup.*Stop the other installation/s);
-  const worker = await startStranger('worker');
+  const worker = await startSecondInstallation('worker');
   await waiting(worker);
   // Nothing is partially installed: there is no claim and there are no keys.
   const { namespace } = stack;
@@ -80,7 +80,7 @@ it('the second installation reports ClusterIdentityTaken, is not ready and polls
       taskQueueType: 2,
     });
     const pids = (pollers ?? []).map(({ identity }) => identity?.split('@')[0]);
-    for (const program of programs) expect(pids).not.toContain(String(program.pid));
+    for (const component of processes) expect(pids).not.toContain(String(component.pid));
   }
 });
 
@@ -90,31 +90,31 @@ it('stores claim tokens in a ConfigMap and in the note of a paused Schedule', as
   const cluster = unique('c');
   const claim = (namespace: string, renews = true) =>
     createClusterClaim({
-      words: createClaimWords({ kube: stack.kube, namespace }),
+      tokens: createClaimTokenStore({ kube: stack.kube, namespace }),
       note: createClaimNote(stack.temporal, cluster),
       renews,
       renewMs: 0,
       takeOverMs: 300,
     });
   const first = claim(stack.namespace);
-  for (let look = 0; look < 5; look += 1) expect(await first.look()).toEqual({ kind: 'held' });
+  for (let attempt = 0; attempt < 5; attempt += 1) expect(await first.check()).toEqual({ kind: 'held' });
   const stored = await stack.kube.get<{ data: { words: string } }>({ ...key, namespace: stack.namespace });
   const handle = stack.temporal.schedule.getHandle(`drover-claim-${cluster}`);
   const { state, info } = await handle.describe();
   expect(state).toMatchObject({ paused: true, note: stored?.data.words.split(' ')[0]?.split('/')[1] });
-  expect(stored?.data.words.split(' ')).toHaveLength(REMEMBERED_WORDS);
+  expect(stored?.data.words.split(' ')).toHaveLength(REMEMBERED_CLAIM_TOKENS);
   expect(info.nextActionTimes).toEqual([]);
   // Another replica and a worker of the same installation.
-  expect(await claim(stack.namespace).look()).toEqual({ kind: 'held' });
-  expect(await claim(stack.namespace, false).look()).toEqual({ kind: 'held' });
+  expect(await claim(stack.namespace).check()).toEqual({ kind: 'held' });
+  expect(await claim(stack.namespace, false).check()).toEqual({ kind: 'held' });
   const other = claim('default');
   try {
-    expect((await other.look()).kind).toBe('taken');
+    expect((await other.check()).kind).toBe('taken');
     await poll(
-      () => other.look(),
+      () => other.check(),
       ({ kind }) => kind === 'held',
     );
-    expect((await claim(stack.namespace).look()).kind).toBe('taken');
+    expect((await claim(stack.namespace).check()).kind).toBe('taken');
   } finally {
     await stack.kube.delete({ ...key, namespace: 'default' });
     await handle.delete();

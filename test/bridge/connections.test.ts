@@ -31,9 +31,9 @@ beforeAll(async () => {
   await new Promise<void>((resolve) => {
     server.listen(0, '127.0.0.1', resolve);
   });
-  const there = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const proxyUrl = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
   config.clusters = config.clusters.map((known) =>
-    known.name === cluster.name ? { ...known, server: there } : known,
+    known.name === cluster.name ? { ...known, server: proxyUrl } : known,
   );
   kube = createKubeClient(config);
 });

@@ -4,7 +4,7 @@ import { GROUP } from '../../api/core/group.js';
 import { drover } from '../support/drover.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
-import { kill, mend } from '../support/parts.js';
+import { kill, repairStack } from '../support/parts.js';
 import { http, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { startReplica } from './replica.js';
@@ -25,7 +25,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await replica.stop();
-  await mend();
+  await repairStack();
   await recorder.close();
   await stack.close();
 });

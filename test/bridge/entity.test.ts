@@ -3,8 +3,14 @@ import { fileURLToPath } from 'node:url';
 import { bundleWorkflowCode, NativeConnection, Worker } from '@temporalio/worker';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createEntityActivities } from '../../activities/core/entities.js';
-import { crd } from '../../api/core/crd.js';
-import { BEACON_API, BEACON_GROUP, beaconKind, beaconRow, COLOUR } from '../support/beacon/kind.js';
+import { buildCrd } from '../../api/core/crd.js';
+import {
+  BEACON_API,
+  BEACON_GROUP,
+  beaconKind,
+  createBeaconController,
+  COLOUR,
+} from '../support/beacon/kind.js';
 import type { Beacon } from '../support/beacon/kind.js';
 import type { BeaconActivities, BeaconSpec } from '../support/beacon/workflow.js';
 import { servers } from '../support/servers.js';
@@ -24,7 +30,7 @@ const replicas: Replica[] = [];
 const join = async (): Promise<Replica> => {
   const replica = await startReplica({
     cluster,
-    rows: (services) => [beaconRow(services)],
+    controllers: (services) => [createBeaconController(services)],
     kinds: [beaconKind],
     flags: ['--previous-controller='],
   });
@@ -34,7 +40,7 @@ const join = async (): Promise<Replica> => {
 
 beforeAll(async () => {
   stack = await openStack('entity');
-  await stack.apply(JSON.stringify(crd(beaconKind)));
+  await stack.apply(JSON.stringify(buildCrd(beaconKind)));
   await poll(
     () => stack.kube.list({ apiVersion: BEACON_API, kind: 'Beacon' }).catch(() => undefined),
     (found) => found !== undefined,
@@ -108,7 +114,7 @@ const setLevel = (name: string, level: string) =>
     },
     { kind: 'apply', force: true, fieldManager: 'test' },
   );
-async function light(spec: Partial<BeaconSpec> = {}): Promise<string> {
+async function createBeacon(spec: Partial<BeaconSpec> = {}): Promise<string> {
   const name = unique('beacon');
   await setLevel(name, 'low');
   await stack.create({
@@ -126,7 +132,7 @@ const shines =
 const handleOf = (found: Beacon) => stack.temporal.workflow.getHandle(found.status?.epoch?.workflowId ?? '');
 
 it('is managed by a single workflow from creation, although two bridges see it', async () => {
-  const found = await until(await light(), shines('low'));
+  const found = await until(await createBeacon(), shines('low'));
   expect(found.status).toMatchObject({ colour: 'red', observedGeneration: 1, requestedBy: 'somebody' });
   expect(found.metadata.finalizers).toEqual([`${BEACON_GROUP}/beacon`]);
   const { uid = '', name } = found.metadata;
@@ -139,7 +145,7 @@ it('is managed by a single workflow from creation, although two bridges see it',
 });
 
 it('receives a new spec with its generation, and writes only what its kind allows', async () => {
-  const name = await light();
+  const name = await createBeacon();
   await until(name, shines('low'));
   await stack.kube.patch(keyOf(name), { spec: { colour: 'green' } }, { kind: 'merge' });
   const found = await until(name, ({ status }) => status?.observedGeneration === 2);
@@ -149,7 +155,7 @@ it('receives a new spec with its generation, and writes only what its kind allow
 });
 
 it('is refreshed when a watched object changes, and holds no activity slot while waiting', async () => {
-  const name = await light();
+  const name = await createBeacon();
   await until(name, shines('low'));
   const before = reads;
   await setLevel(name, 'high');
@@ -158,7 +164,7 @@ it('is refreshed when a watched object changes, and holds no activity slot while
 });
 
 it('continues as new and keeps its state', async () => {
-  const name = await light();
+  const name = await createBeacon();
   const first = await until(name, shines('low'));
   for (let turn = 1; turn <= 30; turn += 1) {
     await setLevel(name, `level-${turn}`);
@@ -171,7 +177,7 @@ it('continues as new and keeps its state', async () => {
 });
 
 it('is taken over by the next epoch when its workflow is terminated externally', async () => {
-  const name = await light();
+  const name = await createBeacon();
   const first = await until(name, shines('low'));
   await handleOf(first).terminate('a test');
   await setLevel(name, 'high');
@@ -180,7 +186,7 @@ it('is taken over by the next epoch when its workflow is terminated externally',
 });
 
 it('is taken over by the next epoch when Temporal has lost it', async () => {
-  const name = await light();
+  const name = await createBeacon();
   const first = await until(name, shines('low'));
   await connection?.workflowService.deleteWorkflowExecution({
     namespace: servers.temporalNamespace,
@@ -192,7 +198,7 @@ it('is taken over by the next epoch when Temporal has lost it', async () => {
 });
 
 it('is retired on deletion: its workflow removes the finalizer and ends', async () => {
-  const name = await light();
+  const name = await createBeacon();
   const found = await until(name, shines('low'));
   await stack.kube.delete(keyOf(name));
   await poll(
@@ -203,7 +209,7 @@ it('is retired on deletion: its workflow removes the finalizer and ends', async 
 });
 
 it('is retired by the next epoch when its workflow is gone', async () => {
-  const name = await light();
+  const name = await createBeacon();
   const found = await until(name, shines('low'));
   await handleOf(found).terminate('a test');
   await stack.kube.delete(keyOf(name));
@@ -216,7 +222,7 @@ it('is retired by the next epoch when its workflow is gone', async () => {
 });
 
 it('can end itself, after which it is no longer managed and can be deleted', async () => {
-  const name = await light({ endsAt: 'high' });
+  const name = await createBeacon({ endsAt: 'high' });
   await until(name, shines('low'));
   await setLevel(name, 'high');
   const found = await until(
@@ -232,7 +238,7 @@ it('can end itself, after which it is no longer managed and can be deleted', asy
 });
 
 it('does not accept a workflow that was restarted with a copy of its input', async () => {
-  const name = await light();
+  const name = await createBeacon();
   const found = await until(name, shines('low'));
   const handle = handleOf(found);
   const { raw } = await handle.describe();
@@ -252,7 +258,7 @@ it('does not accept a workflow that was restarted with a copy of its input', asy
 });
 
 it('ignores signals that the bridge did not send, whatever their payload', async () => {
-  const name = await light();
+  const name = await createBeacon();
   const found = await until(name, shines('low'));
   const handle = handleOf(found);
   const spec = { colour: 'black', watches: name };
@@ -261,10 +267,10 @@ it('ignores signals that the bridge did not send, whatever their payload', async
     spec,
     seal: '20200101T000000Z.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA',
   };
-  for (const said of [undefined, null, 7, {}, { generation: 9 }, { ...forged, seal: '' }])
-    await handle.signal('desired', said);
-  for (const said of [undefined, { reason: 'forged' }, { reason: 'forged', seal: '' }])
-    await handle.signal('retire', said);
+  for (const payload of [undefined, null, 7, {}, { generation: 9 }, { ...forged, seal: '' }])
+    await handle.signal('desired', payload);
+  for (const payload of [undefined, { reason: 'forged' }, { reason: 'forged', seal: '' }])
+    await handle.signal('retire', payload);
   await setLevel(name, 'high');
   const after = await until(name, shines('high'));
   expect(after.status).toMatchObject({ colour: 'red', observedGeneration: 1, epoch: { epoch: 1 } });
@@ -272,10 +278,10 @@ it('ignores signals that the bridge did not send, whatever their payload', async
 });
 
 it('skips an epoch whose workflow id a foreign workflow has taken, and reports it', async () => {
-  const name = await light();
+  const name = await createBeacon();
   const found = await until(name, shines('low'));
   const next = (found.status?.epoch?.workflowId ?? '').replace(/\/1$/, '/2');
-  const stranger = await stack.temporal.workflow.start('beacon', {
+  const foreign = await stack.temporal.workflow.start('beacon', {
     workflowId: next,
     taskQueue: `${cluster}-nobody`,
   });
@@ -286,7 +292,7 @@ it('skips an epoch whose workflow id a foreign workflow has taken, and reports i
     epoch: { epoch: 3 },
     held: { reason: 'WorkflowIdTaken', message: expect.stringContaining(next) },
   });
-  await stranger.terminate();
+  await foreign.terminate();
 });
 
 const reset = async (found: Beacon): Promise<void> => {
@@ -309,7 +315,7 @@ const reset = async (found: Beacon): Promise<void> => {
 };
 
 it('continues after a reset and keeps updating its status', async () => {
-  const name = await light();
+  const name = await createBeacon();
   const found = await until(name, shines('low'));
   await setLevel(name, 'high');
   await until(name, shines('high'));
@@ -321,7 +327,7 @@ it('continues after a reset and keeps updating its status', async () => {
 });
 
 it('does nothing when a superseded epoch is reset', async () => {
-  const name = await light();
+  const name = await createBeacon();
   const found = await until(name, shines('low'));
   await handleOf(found).terminate('a test');
   await setLevel(name, 'high');
@@ -334,7 +340,7 @@ it('does nothing when a superseded epoch is reset', async () => {
 });
 
 it('fails immediately if a manually started workflow claims to continue another', async () => {
-  const name = await light();
+  const name = await createBeacon();
   const found = await until(name, shines('low'));
   const handle = handleOf(found);
   const history = await handle.fetchHistory();

@@ -59,8 +59,8 @@ it('caches existing objects, and tracks creations, updates and deletions', async
     () => Promise.resolve(cached('later')),
     (found) => found === undefined,
   );
-  const story = changes.filter((change) => change.object.metadata.name === 'later');
-  expect(story.map((change) => change.kind)).toEqual(['set', 'set', 'gone']);
+  const history = changes.filter((change) => change.object.metadata.name === 'later');
+  expect(history.map((change) => change.kind)).toEqual(['set', 'set', 'gone']);
 });
 
 it('shows its own write immediately, emits it once, and never reverts to an older version', async () => {
@@ -95,8 +95,8 @@ it('treats a recreated object with the same name as a different object', async (
   const second = await write('twin', '2');
   await seen('twin', '2');
   expect(cached('twin')?.metadata.uid).toBe(second.metadata.uid);
-  const story = changes.filter((change) => change.object.metadata.name === 'twin');
-  expect(story.map((change) => [change.kind, change.object.metadata.uid])).toEqual([
+  const history = changes.filter((change) => change.object.metadata.name === 'twin');
+  expect(history.map((change) => [change.kind, change.object.metadata.uid])).toEqual([
     ['set', first.metadata.uid],
     ['gone', first.metadata.uid],
     ['set', second.metadata.uid],
@@ -110,14 +110,14 @@ async function behindProxy(
     proxy: KubeProxy;
     informer: Informer<ConfigMap>;
     /** The changes emitted for an object: its values, with undefined for a deletion. */
-    story: (name: string) => (string | undefined)[];
+    history: (name: string) => (string | undefined)[];
   }) => Promise<void>,
 ): Promise<void> {
   const proxy = await startKubeProxy({
     role: 'bridge',
     source: 'informer',
     upstream: parseKubeconfig(await readFile(servers.kubeconfig, 'utf8')),
-    referee: () => Promise.resolve({ kind: 'pass' }),
+    intercept: () => Promise.resolve({ kind: 'pass' }),
     random: Math.random,
   });
   const authenticate = () => Promise.resolve({ headers: {}, dispatcher: undefined });
@@ -130,8 +130,8 @@ async function behindProxy(
   };
   const stop = new AbortController();
   const lossy = createInformer<ConfigMap>({ kube, apiVersion: 'v1', kind: 'ConfigMap', ...options });
-  const told: Change<ConfigMap>[] = [];
-  lossy.onChange((change) => told.push(change));
+  const emitted: Change<ConfigMap>[] = [];
+  lossy.onChange((change) => emitted.push(change));
   const running = lossy.run(stop.signal);
   try {
     await lossy.whenSynced();
@@ -140,11 +140,11 @@ async function behindProxy(
       () => Promise.resolve(lossy.get(stack.namespace, 'watched')),
       (found) => found !== undefined || options.labelSelector !== undefined,
     );
-    const story = (name: string) =>
-      told
+    const history = (name: string) =>
+      emitted
         .filter(({ object }) => object.metadata.name === name)
         .map(({ kind, object }) => (kind === 'gone' ? undefined : object.data?.value));
-    await work({ proxy, informer: lossy, story });
+    await work({ proxy, informer: lossy, history });
   } finally {
     stop.abort();
     await running;
@@ -155,9 +155,9 @@ async function behindProxy(
 it('detects events that an unbroken watch has lost, and emits each once', async () => {
   const repairs: string[] = [];
   const check = { everyMs: 1000, graceMs: 500, onRepair: (all: readonly string[]) => repairs.push(...all) };
-  await behindProxy({ check }, async ({ proxy, informer: lossy, story }) => {
+  await behindProxy({ check }, async ({ proxy, informer: lossy, history }) => {
     const lose = async (work: () => Promise<unknown>): Promise<void> => {
-      expect(proxy.strikeWatches({ kind: 'swallow' })).toBe(1);
+      expect(proxy.injectWatchFault({ kind: 'swallow' })).toBe(1);
       await work();
     };
     const is = (name: string, value: string | undefined) =>
@@ -178,8 +178,8 @@ it('detects events that an unbroken watch has lost, and emits each once', async 
     await write('after', '1');
     await is('after', '1');
 
-    expect(story('new')).toEqual(['1', '2']);
-    expect(story('doomed')).toEqual(['1', undefined]);
+    expect(history('new')).toEqual(['1', '2']);
+    expect(history('doomed')).toEqual(['1', undefined]);
     const names = ['new', 'new', 'doomed'].map((name) => `${stack.namespace}/${name}`);
     expect(repairs).toEqual(expect.arrayContaining(names));
   });
@@ -199,7 +199,7 @@ it('detects the lost deletion of the last object', async () => {
       { kind: 'apply', fieldManager: 'test' },
     );
   await set('1');
-  await behindProxy({ check, labelSelector: 'alone=yes' }, async ({ proxy, informer: lossy, story }) => {
+  await behindProxy({ check, labelSelector: 'alone=yes' }, async ({ proxy, informer: lossy, history }) => {
     const is = (value: string | undefined) =>
       poll(
         () => Promise.resolve(lossy.get(stack.namespace, 'alone')),
@@ -208,10 +208,10 @@ it('detects the lost deletion of the last object', async () => {
     // This change arrives through the watch, which proves that the watch is established.
     await set('2');
     await is('2');
-    expect(proxy.strikeWatches({ kind: 'swallow' })).toBe(1);
+    expect(proxy.injectWatchFault({ kind: 'swallow' })).toBe(1);
     await stack.kube.delete(key('alone'));
     await is(undefined);
-    expect(story('alone')).toEqual(['1', '2', undefined]);
+    expect(history('alone')).toEqual(['1', '2', undefined]);
   });
 });
 
@@ -219,7 +219,7 @@ it('re-adds an object that matches its selector again', async () => {
   const label = (value: string | null) =>
     stack.kube.patch(key('labelled'), { metadata: { labels: { wanted: value } } }, { kind: 'merge' });
   await write('labelled', '1');
-  await behindProxy({ labelSelector: 'wanted=yes' }, async ({ informer: selecting, story }) => {
+  await behindProxy({ labelSelector: 'wanted=yes' }, async ({ informer: selecting, history }) => {
     const matches = (expected: boolean) =>
       poll(
         () => Promise.resolve(selecting.get(stack.namespace, 'labelled')),
@@ -231,6 +231,6 @@ it('re-adds an object that matches its selector again', async () => {
     await matches(false);
     await label('yes');
     await matches(true);
-    expect(story('labelled')).toEqual(['1', undefined, '1']);
+    expect(history('labelled')).toEqual(['1', undefined, '1']);
   });
 });

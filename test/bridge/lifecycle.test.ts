@@ -270,11 +270,11 @@ describe('a running execution', () => {
     ]);
     const execution = await stack.execute(plan);
     await running(execution);
-    const asked = Date.now();
+    const requestedAt = Date.now();
     await annotate(execution, ANNOTATIONS.cancel);
     const ended = await stack.ended(execution);
     // The call would take 20 s.
-    expect(Date.now() - asked).toBeLessThan(15_000);
+    expect(Date.now() - requestedAt).toBeLessThan(15_000);
     expect(ended.status).toMatchObject({ phase: 'Cancelled', cancelRequest: { via: 'Annotation' } });
     expect(ended.status?.summary).toMatchObject({ runningStages: 0, pendingStages: 0, runningWorkflows: 0 });
     expect(recorder.of(`/${plan}/next`)).toHaveLength(0);
@@ -401,11 +401,11 @@ describe('an execution whose run is in another Temporal', () => {
     expect(moved.status?.phase).toBe('Running');
     expect(condition(moved, 'Progressing')?.message).toContain('elsewhere');
 
-    const before = await replica.looks('DRPlanExecution');
+    const before = await replica.reconciles('DRPlanExecution');
     await stack.kube.delete(keyOf(execution));
     await poll(
-      () => replica.looks('DRPlanExecution'),
-      (looks) => looks > before,
+      () => replica.reconciles('DRPlanExecution'),
+      (reconciles) => reconciles > before,
     );
     expect((await stack.get(execution)).metadata.deletionTimestamp).toBeDefined();
     await annotate(execution, ANNOTATIONS.forceDelete);
@@ -465,8 +465,8 @@ describe('a bridge at startup', () => {
     );
     // Wait for the first reconciles. Plans are reconciled at startup; ended executions are not.
     await poll(
-      () => late.looks('DRPlan'),
-      (looks) => looks > 0,
+      () => late.reconciles('DRPlan'),
+      (reconciles) => reconciles > 0,
     );
     expect(await late.writes()).toBe(0);
     await late.stop();

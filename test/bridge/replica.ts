@@ -13,7 +13,7 @@ import { createWorkflows } from '../../client/runs/workflows.js';
 import { startBridge } from '../../crd-bridge/bridge.js';
 import type { Bridge, BridgeOptions } from '../../crd-bridge/bridge.js';
 import { BRIDGE } from '../../crd-bridge/config.js';
-import { createMetrics } from '../../crd-bridge/core/metrics.js';
+import { createBridgeMetrics } from '../../crd-bridge/core/metrics.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import { readClusterUid } from '../../kube/cluster-id.js';
 import { loadKubeConfig } from '../../kube/config.js';
@@ -29,11 +29,11 @@ export interface Replica {
   /** The number of writes to the Kubernetes API so far, including Events. */
   writes(): Promise<number>;
   /** The number of reconciles of a kind so far. Tests use it to know that the replica has had a chance to act. */
-  looks(kind: Kind): Promise<number>;
+  reconciles(kind: Kind): Promise<number>;
   stop(): Promise<void>;
 }
 
-const FAST = [
+const FAST_FLAGS = [
   '--silence=1s',
   '--delete-wait=3s',
   '--orphan-interval=500ms',
@@ -66,7 +66,7 @@ export async function startReplica({
   controllerIdentity?: boolean;
   /** A made-up cluster id, which isolates the replica from the stack. */
   cluster?: string;
-} & Pick<BridgeOptions, 'rows' | 'kinds'> = {}): Promise<Replica> {
+} & Pick<BridgeOptions, 'controllers' | 'kinds'> = {}): Promise<Replica> {
   if (!installed) Runtime.install({ shutdownSignals: [] });
   installed = true;
   const kube = createKubeClient(loadKubeConfig({ file: kubeconfig }));
@@ -79,10 +79,10 @@ export async function startReplica({
   const client = new Client({ connection, namespace });
   const runs = createRuns(client);
   const cluster = given ?? clusterId(await readClusterUid(kube));
-  const argv = [...FAST, ...(controllerIdentity ? ['--controller-identity'] : []), ...flags];
+  const argv = [...FAST_FLAGS, ...(controllerIdentity ? ['--controller-identity'] : []), ...flags];
   const read = readOptions(BRIDGE, argv, {});
   if (read.kind !== 'values') throw new Error(JSON.stringify(read));
-  const metrics = createMetrics();
+  const metrics = createBridgeMetrics();
   const bridge = await startBridge({
     kube,
     runs,
@@ -112,7 +112,7 @@ export async function startReplica({
       const metric = await metrics.registry.getSingleMetric('drover_bridge_api_writes_total')?.get();
       return (metric?.values ?? []).reduce((sum, { value }) => sum + value, 0);
     },
-    async looks(kind) {
+    async reconciles(kind) {
       const metric = await metrics.registry.getSingleMetric('drover_bridge_reconcile_seconds')?.get();
       const counts = (metric?.values ?? []) as { metricName?: string; labels: object; value: number }[];
       const count = counts.find(

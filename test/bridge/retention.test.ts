@@ -53,7 +53,7 @@ it('keeps historyLimit executions, plus those that can still be reverted [S5.29]
   expect(status?.executionHistory?.map(({ name, phase }) => [name, phase])).toEqual(
     [revert, second, first].map(({ metadata }) => [metadata.name, 'Succeeded']),
   );
-  const told = await poll(
+  const events = await poll(
     () =>
       stack.kube.list<KubeObject & { reason: string; note: string }>(
         { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
@@ -61,7 +61,7 @@ it('keeps historyLimit executions, plus those that can still be reverted [S5.29]
       ),
     ({ items }) => items.some(({ reason }) => reason === 'ExecutionsRemoved'),
   );
-  expect(told.items.map(({ note }) => note).join()).toContain(`"${first.metadata.name}"`);
+  expect(events.items.map(({ note }) => note).join()).toContain(`"${first.metadata.name}"`);
 });
 
 it('removes executions by TTL, even after downtime, but keeps applied ones that would start again [S5.29]', async () => {
@@ -79,8 +79,8 @@ spec: { planRef: aging, operationType: Execute, ttlSecondsAfterFinished: 0 }
   );
   const aged = await run('aging', { ttlSecondsAfterFinished: 0 });
   const kept = await run('aging', { ttlSecondsAfterFinished: 3600 });
-  const standing = await run('aging', { ttlSecondsAfterFinished: 0 });
+  const unreverted = await run('aging', { ttlSecondsAfterFinished: 0 });
   replica = await startReplica({ flags: ['--retention-interval=500ms'] });
   await gone(aged);
-  for (const left of [applied, kept, standing]) expect(await find(left?.metadata.name ?? '')).toBeDefined();
+  for (const left of [applied, kept, unreverted]) expect(await find(left?.metadata.name ?? '')).toBeDefined();
 });

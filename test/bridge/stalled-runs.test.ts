@@ -8,7 +8,7 @@ import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import { startReplica } from './replica.js';
 import type { Replica } from './replica.js';
 import { drover } from '../support/drover.js';
-import { heal, kill, mend } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { actionAt, condition, http, openStack, poll, unique } from '../support/stack.js';
@@ -65,10 +65,10 @@ describe('waits for objects', () => {
     // More waits than the number of actions that a worker runs concurrently.
     const hog = await stack.execute('hog');
     await stack.until(hog, (now) => actionAt(now, 0, 1, 110)?.phase === 'Running');
-    const asked = Date.now();
+    const startedAt = Date.now();
     const urgent = await stack.ended(await stack.execute('urgent'));
     expect(urgent.status?.phase).toBe('Succeeded');
-    expect(Date.now() - asked).toBeLessThan(15_000);
+    expect(Date.now() - startedAt).toBeLessThan(15_000);
     await annotate(hog, 'true');
     const ended = await stack.ended(hog);
     expect(ended.status).toMatchObject({ phase: 'Cancelled' });
@@ -144,9 +144,9 @@ describe('a start that the API server rejects', () => {
     );
     try {
       const execution = await stack.execute(plan);
-      const asked = Date.now();
+      const startedAt = Date.now();
       const held = await stack.until(execution, (now) => progressing(now)?.status === 'False', 20_000);
-      expect(Date.now() - asked).toBeLessThan(10_000);
+      expect(Date.now() - startedAt).toBeLessThan(10_000);
       expect(held.status).toMatchObject({ phase: 'Pending' });
       expect(progressing(held)).toMatchObject({
         reason: 'ApiServerRefused',
@@ -190,7 +190,7 @@ describe('a run that is incompatible with the worker code', () => {
     replica = await startReplica();
   });
   afterAll(() => replica.stop());
-  afterEach(mend);
+  afterEach(repairStack);
 
   it(
     'reports the failure, and keeps its plan locked until it closes, even if its execution is deleted [S5.51]',
@@ -213,7 +213,7 @@ describe('a run that is incompatible with the worker code', () => {
       expect(other).not.toBe(bundle);
       await writeFile(changed, other);
       await kill('worker');
-      await heal({}, { DROVER_WORKFLOW_BUNDLE: changed });
+      await restartDeadComponents({}, { DROVER_WORKFLOW_BUNDLE: changed });
       const failing = await stack.until(
         execution,
         (now) => progressing(now)?.reason === 'WorkflowTaskFailing',

@@ -4,7 +4,7 @@ import { ANNOTATIONS, API_VERSION, FINALIZERS } from '../../api/core/group.js';
 import type { Kind } from '../../api/core/group.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import { createAccount, grant } from '../support/accounts.js';
-import { heal, kill, mend } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { http, openStack, poll, unique } from '../support/stack.js';
@@ -108,10 +108,10 @@ describe('an execution', () => {
     );
     expect(old.status).toMatchObject({ phase: 'Failed', reason: 'RequestTooOld' });
     expect(recorder.of(`/${plan}`)).toHaveLength(0);
-    const meant = await stack.ended(
+    const recent = await stack.ended(
       await stack.create<DRPlanExecution>(execution(plan, { annotations: TRACKED }, at(-1000))),
     );
-    expect(meant.status?.phase).toBe('Succeeded');
+    expect(recent.status?.phase).toBe('Succeeded');
   });
 });
 
@@ -159,14 +159,14 @@ describe('a plan', () => {
 });
 
 describe('while the bridge is down', () => {
-  afterEach(mend);
+  afterEach(repairStack);
 
   it('an execution that bypassed the webhooks never starts, and an ended one does not block namespace deletion [S5.8] [S5.39]', async () => {
-    const going = await openStack('trust-going');
-    await going.simplePlan('done', [http('call', `${recorder.url}/done`)]);
-    const done = await going.ended(await going.execute('done'));
+    const terminating = await openStack('trust-going');
+    await terminating.simplePlan('done', [http('call', `${recorder.url}/done`)]);
+    const done = await terminating.ended(await terminating.execute('done'));
     await poll(
-      async () => (await going.get(done)).metadata.finalizers ?? [],
+      async () => (await terminating.get(done)).metadata.finalizers ?? [],
       (found) => found.length === 0,
     );
     const plan = unique('past');
@@ -179,16 +179,16 @@ describe('while the bridge is down', () => {
     }));
     for (const configuration of configurations) await stack.kube.delete(configuration);
     // The API server keeps calling the webhooks until its own watch sees the deletion.
-    const made = await vi.waitFor(() => stack.create<DRPlanExecution>(execution(plan, {})), {
+    const created = await vi.waitFor(() => stack.create<DRPlanExecution>(execution(plan, {})), {
       timeout: 30_000,
     });
-    await going.close();
+    await terminating.close();
     await poll(
-      () => stack.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: going.namespace }),
+      () => stack.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: terminating.namespace }),
       (found) => found === undefined,
     );
-    await heal();
-    const ended = await stack.ended(made);
+    await restartDeadComponents();
+    const ended = await stack.ended(created);
     expect(ended.status).toMatchObject({ phase: 'Failed', reason: 'NotAdmitted' });
     expect(recorder.of(`/${plan}`)).toHaveLength(0);
     const again = await stack.ended(await stack.execute(plan));

@@ -14,7 +14,7 @@ beforeAll(async () => {
 afterAll(() => stack.close());
 
 /** A writer whose cache has no watch, and is therefore as stale as possible. */
-function lateWriter(): {
+function staleWriter(): {
   writer: StatusWriter;
   plans: ReturnType<typeof createInformer<DRPlan>>;
   results: string[];
@@ -29,7 +29,7 @@ function lateWriter(): {
 
 // The plan's workflow does not exist, so the bridge validates the plan once and then leaves it alone. Wait for that
 // write, or it could land between a test's read and write.
-const makePlan = async (name: string): Promise<DRPlan> => {
+const createPlan = async (name: string): Promise<DRPlan> => {
   await stack.create({
     apiVersion: API_VERSION,
     kind: 'DRPlan',
@@ -54,8 +54,8 @@ const refOf = (plan: DRPlan) => ({
 });
 
 it('loses no write despite a stale cache and concurrent writers [S5.25]', async () => {
-  const plan = await makePlan('counter');
-  const sides = [lateWriter(), lateWriter()];
+  const plan = await createPlan('counter');
+  const sides = [staleWriter(), staleWriter()];
   for (const { plans } of sides) plans.learn(plan);
   const count = (status: DRPlanStatus | undefined): number => Number(status?.lastExecutionRef ?? 0);
   await Promise.all(
@@ -73,8 +73,8 @@ it('loses no write despite a stale cache and concurrent writers [S5.25]', async 
 });
 
 it('writes nothing if the status is unchanged or the name belongs to a different object [S5.25]', async () => {
-  const plan = await makePlan('quiet');
-  const { writer, plans, results } = lateWriter();
+  const plan = await createPlan('quiet');
+  const { writer, plans, results } = staleWriter();
   expect(await writer.status(plans, refOf(plan), ({ status }) => ({ ...status }))).toMatchObject({
     kind: 'unchanged',
   });
@@ -89,7 +89,7 @@ it('writes nothing if the status is unchanged or the name belongs to a different
 
 it('writes the smaller status when the API server rejects the first [S6.7]', async () => {
   const execution = await stack.ended(await stack.execute('nowhere'));
-  const { writer } = lateWriter();
+  const { writer } = staleWriter();
   const executions = createInformer<DRPlanExecution>({
     kube: stack.kube,
     apiVersion: API_VERSION,

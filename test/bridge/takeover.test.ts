@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { API_VERSION, FINALIZERS, GROUP } from '../../api/core/group.js';
 import type { DRPlan, DRPlanExecution } from '../../api/plan/types.js';
-import { heal, kill } from '../support/parts.js';
+import { restartDeadComponents, kill } from '../support/parts.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
@@ -23,7 +23,7 @@ afterAll(async () => {
   await stack.kube.delete(deployment);
   await Promise.all(webhooks().map((name) => stack.kube.delete(webhookKey(name))));
   await replica?.stop();
-  await heal();
+  await restartDeadComponents();
   await recorder.close();
   await stack.close();
 });
@@ -65,7 +65,7 @@ const doctor = async (): Promise<{ subject: string; level: string; message: stri
  * Creates an execution as bcs-drplan-controller leaves it: with the legacy finalizer, a phase and no stamp, and named
  * as the plan's lock holder.
  */
-async function left(phase: 'Running' | 'Succeeded'): Promise<DRPlanExecution> {
+async function createLegacyExecution(phase: 'Running' | 'Succeeded'): Promise<DRPlanExecution> {
   const plan = unique(phase.toLowerCase());
   const startTime = '2026-01-01T00:00:00Z';
   await stack.workflow(plan, { actions: [http('a', `${recorder.url}/${plan}`)] });
@@ -141,7 +141,10 @@ it(
       () => stack.kube.get<{ status?: { readyReplicas?: number } }>(deployment),
       (found) => found?.status?.readyReplicas === 1,
     );
-    const [unfinished, finished] = [await left('Running'), await left('Succeeded')];
+    const [unfinished, finished] = [
+      await createLegacyExecution('Running'),
+      await createLegacyExecution('Succeeded'),
+    ];
     const mine = unique('mine');
     await stack.workflow(mine, { actions: [http('a', `${recorder.url}/${mine}`)] });
     await stack.create({
@@ -167,8 +170,8 @@ it(
     expect((await stack.getPlan(unfinished.spec.planRef)).status?.currentExecution?.name).toBe(
       unfinished.metadata.name,
     );
-    const told = (await doctor()).filter(({ subject }) => subject === 'previous controller');
-    expect(told).toMatchObject([
+    const findings = (await doctor()).filter(({ subject }) => subject === 'previous controller');
+    expect(findings).toMatchObject([
       {
         level: 'problem',
         message: expect.stringContaining(`"${stack.namespace}/${name}" has 1 ready replica`),

@@ -6,20 +6,20 @@ import { randomUUID } from 'node:crypto';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { lookup } from '../../local/index.js';
-import { CertificateAuthority, serviceAccountKeys } from '../../local/certificates.js';
-import { kubeconfig } from '../../local/kubeconfig.js';
+import { lookupPrograms } from '../../local/index.js';
+import { CertificateAuthority, ensureServiceAccountKeys } from '../../local/certificates.js';
+import { renderKubeconfig } from '../../local/kubeconfig.js';
 import { dataPaths } from '../../local/paths.js';
 import { choosePorts } from '../../local/ports.js';
 import { startDetached, stopProcess, waitReady } from '../../local/processes.js';
 import type { ProcessSpec } from '../../local/processes.js';
-import { readState, writeWhole } from '../../local/state.js';
+import { readState, writePrivateFileAtomically } from '../../local/state.js';
 import type { KubeClient } from '../../kube/client.js';
 import { connect } from '../support/attempts.js';
 import { recordServer } from '../support/leftovers.js';
 
 /** A running member cluster. */
-export interface Child {
+export interface TestChildCluster {
   name: string;
   server: string;
   /** The CA certificate, in PEM format. */
@@ -39,13 +39,18 @@ const DEPLOYER = 'clusternet-app-deployer';
  *
  * @param dataDir the data directory of the running local environment
  */
-export async function startChild(name: string, dataDir: string): Promise<Child> {
+export async function startChildCluster(name: string, dataDir: string): Promise<TestChildCluster> {
   const stack = dataPaths(dataDir);
   const etcdPort = (await readState(stack.state))?.ports.etcd;
   if (etcdPort === undefined) throw new Error(`${dataDir} is not up`);
-  const { found } = await lookup(['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'etcd']);
-  const program = found['kube-apiserver'];
-  if (program === undefined) throw new Error('no kube-apiserver; the stack should have found or built one');
+  const { found } = await lookupPrograms([
+    'kube-apiserver',
+    'kube-controller-manager',
+    'kube-scheduler',
+    'etcd',
+  ]);
+  const binary = found['kube-apiserver'];
+  if (binary === undefined) throw new Error('no kube-apiserver; the stack should have found or built one');
 
   const folder = await mkdtemp(join(tmpdir(), `drover-child-${name}-`));
   const { api: port } = await choosePorts({ names: ['api'], remembered: {}, keep: () => false });
@@ -63,15 +68,18 @@ export async function startChild(name: string, dataDir: string): Promise<Child> 
     organizations: ['system:masters'],
     usage: ['client'],
   });
-  const keys = await serviceAccountKeys(folder);
+  const keys = await ensureServiceAccountKeys(folder);
   const own = (file: string): string => join(folder, file);
   const ofStack = (file: string): string => join(stack.pki, file);
   const file = own('kubeconfig');
-  await writeWhole(file, kubeconfig({ name, server, ca: ca.certificate, user: 'admin', ...admin }));
+  await writePrivateFileAtomically(
+    file,
+    renderKubeconfig({ name, server, ca: ca.certificate, user: 'admin', ...admin }),
+  );
   const kube = connect(file);
   const spec: ProcessSpec = {
     name: 'apiserver',
-    command: program.path,
+    command: binary.path,
     args: [
       ...['--bind-address', '127.0.0.1', '--secure-port', String(port), '--advertise-address', '127.0.0.1'],
       ...['--endpoint-reconciler-type', 'none', '--service-cluster-ip-range', '10.0.0.0/24'],

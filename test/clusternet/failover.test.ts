@@ -7,22 +7,22 @@ import type { KubeObject } from '../../kube/object.js';
 import { servers } from '../support/servers.js';
 import { actionAt, condition, openStack, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { APPS, openRig } from './rig.js';
-import type { Feed, Rig, Site } from './rig.js';
+import { APPS, openClusternetTestEnv } from './rig.js';
+import type { Feed, ClusternetTestEnv, Site } from './rig.js';
 
-let rig: Rig;
+let clusternetEnv: ClusternetTestEnv;
 let stack: Stack;
 
 beforeAll(async () => {
-  [rig, stack] = await Promise.all([openRig(), openStack('failover')]);
+  [clusternetEnv, stack] = await Promise.all([openClusternetTestEnv(), openStack('failover')]);
 });
 afterAll(async () => {
-  const { items } = await rig.parent.list(
+  const { items } = await clusternetEnv.parent.list(
     { apiVersion: APPS, kind: 'Subscription' },
     { namespace: stack.namespace },
   );
-  for (const { metadata } of items) await rig.parent.delete(subscriptionKey(metadata.name));
-  await rig.close();
+  for (const { metadata } of items) await clusternetEnv.parent.delete(subscriptionKey(metadata.name));
+  await clusternetEnv.close();
   await stack.close();
 });
 
@@ -36,20 +36,20 @@ const subscriptionKey = (name: string) => ({
 /** Deploys an application to the given sites before a failover. */
 async function application(...sites: Site[]): Promise<Feed> {
   const name = unique('shop');
-  const feed = rig.feed(name);
-  await rig.manifest(feed, { data: { mode: 'standby' } });
-  await rig.parent.create({
+  const feed = clusternetEnv.feed(name);
+  await clusternetEnv.manifest(feed, { data: { mode: 'standby' } });
+  await clusternetEnv.parent.create({
     apiVersion: APPS,
     kind: 'Subscription',
     metadata: { name, namespace: stack.namespace },
-    spec: { feeds: [feed], subscribers: rig.to(...sites) },
+    spec: { feeds: [feed], subscribers: clusternetEnv.to(...sites) },
   });
   for (const site of sites) await pollUntilEqual(() => modeIn(site, feed), 'standby');
   return feed;
 }
 
 const modeIn = async (site: Site, feed: Feed): Promise<string | undefined> =>
-  (await rig.seen(site, feed))?.data?.mode;
+  (await clusternetEnv.getObject(site, feed))?.data?.mode;
 
 const patch = (feed: Feed, sites: Site[]): Action => ({
   name: 'move',
@@ -59,7 +59,7 @@ const patch = (feed: Feed, sites: Site[]): Action => ({
     operation: 'Patch',
     name: feed.name,
     namespace: stack.namespace,
-    subscribers: rig.to(...sites),
+    subscribers: clusternetEnv.to(...sites),
   },
 });
 const move = (feed: Feed, from: Site[], to: Site[]): Action => ({
@@ -71,7 +71,7 @@ const promote = (feed: Feed, site: Site): Action => ({
   type: 'Localization',
   localization: {
     name: `${feed.name}-active`,
-    namespace: rig.namespaceOf(site),
+    namespace: clusternetEnv.namespaceOf(site),
     feed,
     overrides: [
       { name: 'mode', type: 'JSONPatch', value: '[{op: replace, path: /data/mode, value: active}]' },
@@ -89,7 +89,7 @@ describe('a failover', () => {
     const feed = await application('a');
     const done = await run('shop', [move(feed, ['a'], ['b']), promote(feed, 'b')]);
     expect(done.status).toMatchObject({ phase: 'Succeeded' });
-    expect(actionAt(done, 0, 0, 0)?.message).toContain(`verified ready in ${rig.binding('b')}`);
+    expect(actionAt(done, 0, 0, 0)?.message).toContain(`verified ready in ${clusternetEnv.binding('b')}`);
     await pollUntilEqual(() => modeIn('b', feed), 'active');
     expect(await modeIn('a', feed)).toBeUndefined();
 
@@ -98,10 +98,10 @@ describe('a failover', () => {
     expect(await modeIn('a', feed)).toBe('standby');
     await pollUntilEqual(() => modeIn('b', feed), undefined);
     expect(
-      await rig.parent.get({
+      await clusternetEnv.parent.get({
         apiVersion: APPS,
         kind: 'Localization',
-        namespace: rig.namespaceOf('b'),
+        namespace: clusternetEnv.namespaceOf('b'),
         name: `${feed.name}-active`,
       }),
     ).toBeUndefined();
@@ -109,24 +109,26 @@ describe('a failover', () => {
 
   it('from an unreachable cluster reports StopUnconfirmed as a condition and an Event, and the workload keeps running [S3.41]', async () => {
     const feed = await application('a', 'b');
-    await rig.quirk('b', 'notReady', 'yes');
+    await clusternetEnv.setFault('b', 'notReady', 'yes');
     const done = await run('lost', [move(feed, ['a', 'b'], ['a'])]);
     const stop = condition(done, 'StopUnconfirmed');
     expect(done.status?.phase).toBe('Succeeded');
     expect(stop).toMatchObject({ status: 'True', reason: 'ClusterDidNotConfirm' });
-    expect(stop?.message).toContain(`"${rig.binding('b')}" (removed by action "move" in stage "stage")`);
-    expect(actionAt(done, 0, 0, 0)?.outputs?.stopUnconfirmed).toEqual([rig.binding('b')]);
+    expect(stop?.message).toContain(
+      `"${clusternetEnv.binding('b')}" (removed by action "move" in stage "stage")`,
+    );
+    expect(actionAt(done, 0, 0, 0)?.outputs?.stopUnconfirmed).toEqual([clusternetEnv.binding('b')]);
     await pollUntilEqual(async () => {
-      const events = await rig.parent.list<KubeObject & { reason: string; note: string }>(
+      const events = await clusternetEnv.parent.list<KubeObject & { reason: string; note: string }>(
         { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
         { namespace: stack.namespace },
       );
       return events.items.filter(({ reason }) => reason === 'StopUnconfirmed').map(({ note }) => note);
     }, [stop?.message]);
 
-    await rig.quirk('b', 'notReady', null);
+    await clusternetEnv.setFault('b', 'notReady', null);
     expect(await modeIn('b', feed)).toBe('standby');
-    await rig.child('b').kube.delete(feed);
+    await clusternetEnv.child('b').kube.delete(feed);
   });
 });
 
@@ -144,7 +146,9 @@ describe('drover check clusternet', () => {
   };
   const leftovers = async (): Promise<string[]> => {
     const kinds = ['Subscription', 'Localization', 'Manifest', 'Base', 'Description'];
-    const lists = await Promise.all(kinds.map((kind) => rig.parent.list({ apiVersion: APPS, kind })));
+    const lists = await Promise.all(
+      kinds.map((kind) => clusternetEnv.parent.list({ apiVersion: APPS, kind })),
+    );
     return lists.flatMap(({ items }) =>
       items.map(({ metadata }) => metadata.name).filter((name) => name.startsWith('drover-check-')),
     );
@@ -154,7 +158,7 @@ describe('drover check clusternet', () => {
     'passes every check, reads the member clusters, and leaves nothing behind',
     { tags: ['nightly'] },
     async () => {
-      const clusters = `${rig.binding('a')},${rig.binding('b')}`;
+      const clusters = `${clusternetEnv.binding('a')},${clusternetEnv.binding('b')}`;
       const { code, out, err } = await check(
         '--clusters',
         clusters,
@@ -173,9 +177,9 @@ describe('drover check clusternet', () => {
   );
 
   it('reports the check that failed, and cleans up', { tags: ['nightly'] }, async () => {
-    await rig.quirk('a', 'fail', 'no space left');
-    const { code, out } = await check('--clusters', rig.binding('a'), '--yes', '--timeout', '3');
-    await rig.quirk('a', 'fail', null);
+    await clusternetEnv.setFault('a', 'fail', 'no space left');
+    const { code, out } = await check('--clusters', clusternetEnv.binding('a'), '--yes', '--timeout', '3');
+    await clusternetEnv.setFault('a', 'fail', null);
     expect(code).toBe(1);
     expect(out).toMatch(
       /failed .* a Subscription delivers its feed .* timed out after 3 s: .* reports "Failure"/,
@@ -185,7 +189,7 @@ describe('drover check clusternet', () => {
   });
 
   it('does not start without --yes or with an unknown cluster', { tags: ['nightly'] }, async () => {
-    expect(await check('--clusters', rig.binding('a'))).toMatchObject({ code: 4 });
+    expect(await check('--clusters', clusternetEnv.binding('a'))).toMatchObject({ code: 4 });
     const unknown = await check('--clusters', 'nowhere', '--yes');
     expect(unknown).toMatchObject({
       code: 3,

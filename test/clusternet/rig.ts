@@ -7,8 +7,8 @@ import type { KubeObject, ObjectKey } from '../../kube/object.js';
 import { simulatorAnnotations } from '../../local/clusternet/labels.js';
 import { connect } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
-import { startChild } from './child.js';
-import type { Child } from './child.js';
+import { startChildCluster } from './child.js';
+import type { TestChildCluster } from './child.js';
 import { startSocketProxy } from './socket-proxy.js';
 import type { SocketProxy } from './socket-proxy.js';
 
@@ -17,15 +17,15 @@ export const CLUSTERS = 'clusters.clusternet.io/v1beta1';
 const SECRET = 'child-cluster-deployer';
 
 export type Site = 'a' | 'b';
-export type Quirk = keyof Omit<typeof simulatorAnnotations, 'renderedFrom' | 'child'>;
+export type ClusternetFault = keyof Omit<typeof simulatorAnnotations, 'renderedFrom' | 'child'>;
 
-export interface Rig {
+export interface ClusternetTestEnv {
   /** An admin client for the parent cluster. */
   parent: KubeClient;
   /** A unique id that marks the objects of this environment. */
   id: string;
   proxy: SocketProxy;
-  child(site: Site): Child;
+  child(site: Site): TestChildCluster;
   /** Namespace of a site's ManagedCluster in the parent. */
   namespaceOf(site: Site): string;
   /** The site's name as it appears in Clusternet bindings. */
@@ -37,13 +37,13 @@ export interface Rig {
   /** Creates or updates the Manifest that a feed refers to. */
   manifest(feed: Feed, content: Record<string, unknown>): Promise<void>;
   /** Reads a feed's object from a member cluster. */
-  seen(site: Site, feed: Feed): Promise<(KubeObject & { data?: Record<string, string> }) | undefined>;
+  getObject(site: Site, feed: Feed): Promise<(KubeObject & { data?: Record<string, string> }) | undefined>;
   /**
    * Enables a simulator fault, or disables it with null. For `notReady`, waits until the cluster's status reflects it.
    */
-  quirk(site: Site, quirk: Quirk, value: string | null): Promise<void>;
+  setFault(site: Site, fault: ClusternetFault, value: string | null): Promise<void>;
   /** Deletes or recreates the Secret that the deployer needs to reach a member cluster. */
-  credentials(site: Site, present: boolean): Promise<void>;
+  setCredentials(site: Site, present: boolean): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -55,12 +55,12 @@ export interface Feed {
 }
 
 /** Starts the test environment. The local environment must be running. */
-export async function openRig(): Promise<Rig> {
+export async function openClusternetTestEnv(): Promise<ClusternetTestEnv> {
   const parent = connect(servers.kubeconfig);
   const id = randomUUID().slice(0, 8);
   const application = `app-${id}`;
   const sites = ['a', 'b'] as const;
-  const [a, b] = await Promise.all(sites.map((site) => startChild(`site-${site}`, servers.dataDir)));
+  const [a, b] = await Promise.all(sites.map((site) => startChildCluster(`site-${site}`, servers.dataDir)));
   if (a === undefined || b === undefined) throw new Error('no children');
   const children = { a, b };
   const ids = { a: randomUUID(), b: randomUUID() };
@@ -174,13 +174,13 @@ export async function openRig(): Promise<Rig> {
         { kind: 'apply', force: true, fieldManager: 'rig' },
       );
     },
-    seen: (site, feed) => children[site].kube.get(feed),
-    async quirk(site, quirk, value) {
-      const annotations = { [simulatorAnnotations[quirk]]: value };
+    getObject: (site, feed) => children[site].kube.get(feed),
+    async setFault(site, fault, value) {
+      const annotations = { [simulatorAnnotations[fault]]: value };
       await parent.patch(clusterKey(site), { metadata: { annotations } }, { kind: 'merge' });
-      if (quirk === 'notReady') await pollUntilEqual(() => ready(site), value === null ? 'True' : 'Unknown');
+      if (fault === 'notReady') await pollUntilEqual(() => ready(site), value === null ? 'True' : 'Unknown');
     },
-    credentials,
+    setCredentials: credentials,
     async close() {
       const left = async (): Promise<number> => {
         const all = await Promise.all(

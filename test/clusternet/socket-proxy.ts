@@ -15,7 +15,7 @@ import type { KubeClient } from '../../kube/client.js';
 
 export interface SocketProxy {
   /** The requests forwarded to member clusters, as `METHOD path`. */
-  readonly asked: string[];
+  readonly requests: string[];
   stop(): Promise<void>;
 }
 
@@ -41,22 +41,22 @@ export async function startSocketProxy(
   });
   // The real hub does not verify the certificates of member clusters either.
   const agent = new Agent({ connect: { rejectUnauthorized: false } });
-  const asked: string[] = [];
+  const requests: string[] = [];
   const server = createServer({ cert: pair.cert, key: pair.key }, (incoming, outgoing) => {
-    void answer(incoming, outgoing).catch((error: unknown) => {
+    void handleRequest(incoming, outgoing).catch((error: unknown) => {
       if (!outgoing.headersSent) reply(outgoing, 503, { message: String(error) });
       else outgoing.destroy();
     });
   });
 
-  async function answer(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
+  async function handleRequest(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
     const url = new URL(incoming.url ?? '/', 'https://hub');
     if (url.pathname === PREFIX) return reply(outgoing, 200, discovery());
     const [, id, path = '/'] = PROXIED.exec(url.pathname) ?? [];
     if (id === undefined) return reply(outgoing, 404, { message: 'not found' });
     const target = servers.get(id);
     if (target === undefined) return reply(outgoing, 400, { message: `no cluster id is ${id}` });
-    asked.push(`${incoming.method ?? ''} ${path}`);
+    requests.push(`${incoming.method ?? ''} ${path}`);
     const token = incoming.headers['x-remote-extra-clusternet-token'];
     const chunks: Buffer[] = [];
     for await (const chunk of incoming) chunks.push(chunk as Buffer);
@@ -87,7 +87,7 @@ export async function startSocketProxy(
     { timeout: 30_000, interval: 100 },
   );
   return {
-    asked,
+    requests,
     async stop() {
       // Unregister first. An unresponsive aggregated API blocks all namespace deletions in the parent.
       for (const { apiVersion = '', kind = '', metadata } of objects.reverse()) {

@@ -5,9 +5,9 @@ import { parseSealKeys, SEAL_PURPOSES, verifySeal } from '../../api/core/seal.js
 import { isSignedBy } from '../../api/core/signature.js';
 import { deriveHubIdentity } from '../../api/migration/hub-key.js';
 import type { KubeClient } from '../../kube/client.js';
-import { readVoucherKeys } from '../../components/migration/shared/voucher-keys.js';
-import { readEntries } from '../../runtime/entries-file.js';
-import { readToken } from '../../components/terraform/shared/server-tokens.js';
+import { readMigrationTokenKeys } from '../../components/migration/shared/voucher-keys.js';
+import { readEntriesFile } from '../../runtime/entries-file.js';
+import { verifyServerToken } from '../../components/terraform/shared/server-tokens.js';
 import { readJson, releasesWith } from './releases.js';
 import { openKeyFolder, openPayloadCodec, type KeyringContents } from './samples/keyrings.js';
 
@@ -18,7 +18,7 @@ describe.each(releasesWith('keyrings'))('the keyrings of release $name', (releas
   const { seals, payloads, tokens, vouchers, hub } = readJson<KeyringContents>(folder, 'contents.json');
 
   it('verify a seal of every purpose', async () => {
-    const keys = parseSealKeys(await readEntries(join(folder, 'seal-ring.json')));
+    const keys = parseSealKeys(await readEntriesFile(join(folder, 'seal-ring.json')));
     for (const { purpose, value, seal } of seals) {
       expect(SEAL_PURPOSES).toContain(purpose);
       expect(verifySeal(keys, purpose, value, seal), purpose).toEqual({ kind: 'sealed' });
@@ -39,14 +39,14 @@ describe.each(releasesWith('keyrings'))('the keyrings of release $name', (releas
   });
 
   it('authenticate state server tokens', async () => {
-    const ring = await openKeyFolder(join(folder, 'server-keys'));
-    for (const { token, bearer } of tokens) expect(await readToken(ring, token)).toEqual(bearer);
+    const keyring = await openKeyFolder(join(folder, 'server-keys'));
+    for (const { token, bearer } of tokens) expect(await verifyServerToken(keyring, token)).toEqual(bearer);
   });
 
   it('verify the signatures of migration vouchers', async () => {
     const secret = readJson(folder, 'voucher-secret.json');
     const kube = { get: () => Promise.resolve(secret) } as unknown as KubeClient;
-    const { publicKeys } = await readVoucherKeys(kube, { namespace: 'drover-system' });
+    const { publicKeys } = await readMigrationTokenKeys(kube, { namespace: 'drover-system' });
     expect(publicKeys).toEqual(vouchers.publicKeys);
     for (const signed of vouchers.signed) expect(isSignedBy(publicKeys, vouchers.purpose, signed)).toBe(true);
   });

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { Backend } from '../../components/terraform/store/backend.js';
+import type { StoreBackend } from '../../components/terraform/store/backend.js';
 import { openFileBackend } from '../../components/terraform/store/files/file-backend.js';
 import { openPostgresBackend } from '../../components/terraform/store/postgres/postgres-backend.js';
-import { findPostgresPrograms, startPostgres } from '../terraform/support/own-postgres.js';
+import { findPostgresBinDir, startPostgres } from '../terraform/support/own-postgres.js';
 import { readJson, releasesWith } from './releases.js';
 import { finishApply, LIVE_RUN, openSampleStore, readSampleStore, WORKSPACE } from './samples/state-store.js';
 
@@ -20,7 +20,7 @@ describe.each(releasesWith('state-store'))('the state store of release $name', (
   });
 
   it('opens whole from PostgreSQL, and its interrupted apply finishes', async ({ skip }) => {
-    if ((await findPostgresPrograms()) === undefined)
+    if ((await findPostgresBinDir()) === undefined)
       skip(
         'PostgreSQL is not installed; install version 15 or newer, for example: apt-get install postgresql',
       );
@@ -35,11 +35,11 @@ describe.each(releasesWith('state-store'))('the state store of release $name', (
     } finally {
       await client.end();
     }
-    await verifySample(sample, await openPostgresBackend({ url, onTrouble: () => undefined }));
+    await verifySample(sample, await openPostgresBackend({ url, onIdleError: () => undefined }));
   });
 });
 
-async function verifySample(sample: string, backend: Backend): Promise<void> {
+async function verifySample(sample: string, backend: StoreBackend): Promise<void> {
   const store = await openSampleStore(backend, join(sample, 'keys'));
   try {
     expect(await readSampleStore(store)).toMatchObject(readJson<object>(sample, 'contents.json'));

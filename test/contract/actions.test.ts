@@ -3,14 +3,14 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Action, ActionStatus, DRPlanExecution } from '../../api/plan/types.js';
-import { podAnnotations } from '../../local/fake-node/stages.js';
+import { fakePodAnnotations } from '../../local/fake-node/stages.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { actionAt, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { historyText } from './history.js';
-import { expectWhole } from './whole.js';
+import { expectConsistentFinalStatus } from './whole.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -23,7 +23,7 @@ afterAll(async () => {
 });
 
 /** A test case: the action, its expected status, and the expected number of requests and idempotency keys. */
-interface Row {
+interface ActionCase {
   name: string;
   action: Omit<Action, 'name'>;
   status: Partial<ActionStatus>;
@@ -34,12 +34,14 @@ interface Row {
 
 const ONCE = { limit: 0 };
 const TWICE = { limit: 1, interval: '50ms' };
+/** The egress policy blocks the unspecified address. If it failed to, the request would only reach the recorder. */
+const blockedUrl = (): string => `http://0.0.0.0:${new URL(recorder.url).port}/blocked`;
 const get = (path: string, more: Partial<Action['http'] & object> = {}): Omit<Action, 'name'> => ({
   type: 'HTTP',
   http: { url: `${recorder.url}/${path}`, method: 'GET', ...more },
   retryPolicy: TWICE,
 });
-const answer = (status: number, more?: Partial<Action['http'] & object>) =>
+const respondWith = (status: number, more?: Partial<Action['http'] & object>) =>
   get(`status-${status}${more === undefined ? '' : '-codes'}?status=${status}`, more);
 /** Returns a URL that redirects `steps` times. */
 const chain = (steps: number): string =>
@@ -64,25 +66,26 @@ const job = (annotations: Record<string, string>, spec: object = {}): Omit<Actio
 });
 
 /** Runs all cases concurrently, as independent actions of one workflow with failurePolicy Continue. */
-async function runAll(plan: string, rows: readonly Row[]): Promise<DRPlanExecution> {
-  const actions = rows.map((row): Action => ({ name: row.name, ...row.action }));
+async function runAll(plan: string, cases: readonly ActionCase[]): Promise<DRPlanExecution> {
+  const actions = cases.map((testCase): Action => ({ name: testCase.name, ...testCase.action }));
   const first = { name: 'first', type: 'HTTP', http: { url: `${recorder.url}/first` } };
   await stack.simplePlan(plan, [first, ...actions.map((action) => ({ ...action, dependsOn: ['first'] }))], {
     workflow: { failurePolicy: 'Continue' },
   });
   const ended = await stack.ended(await stack.execute(plan));
-  await expectWhole(stack, ended);
+  await expectConsistentFinalStatus(stack, ended);
   return ended;
 }
 
-function expectRows(ended: DRPlanExecution, rows: readonly Row[]): void {
-  for (const [index, row] of rows.entries()) {
+function expectCases(ended: DRPlanExecution, cases: readonly ActionCase[]): void {
+  for (const [index, testCase] of cases.entries()) {
     const status = actionAt(ended, 0, 0, index + 1);
-    expect(status, row.name).toMatchObject({ name: row.name, ...row.status });
-    if (row.message !== undefined) expect(status?.message, row.name).toMatch(row.message);
-    const path = new URL(row.action.http?.url ?? 'http://x/none').pathname;
-    if (row.requests !== undefined) expect(recorder.of(path), row.name).toHaveLength(row.requests);
-    if (row.keys !== undefined) expect(recorder.effects(path), row.name).toBe(row.keys);
+    expect(status, testCase.name).toMatchObject({ name: testCase.name, ...testCase.status });
+    if (testCase.message !== undefined) expect(status?.message, testCase.name).toMatch(testCase.message);
+    const path = new URL(testCase.action.http?.url ?? 'http://x/none').pathname;
+    if (testCase.requests !== undefined)
+      expect(recorder.of(path), testCase.name).toHaveLength(testCase.requests);
+    if (testCase.keys !== undefined) expect(recorder.effects(path), testCase.name).toBe(testCase.keys);
   }
 }
 
@@ -90,38 +93,38 @@ describe('HTTP requests', () => {
   it('succeed, are retried or fail depending on the response, which is recorded [S1.6] [S3.2] [S3.3] [S3.6] [S3.19] [S3.20]', async () => {
     const succeeded = { phase: 'Succeeded' };
     const failed = { phase: 'Failed', reason: 'HTTPStatus' };
-    const rows: Row[] = [
-      { name: 'no-content', action: answer(204), status: succeeded, requests: 1 },
-      { name: 'last-of-2xx', action: answer(299), status: succeeded, requests: 1 },
+    const cases: ActionCase[] = [
+      { name: 'no-content', action: respondWith(204), status: succeeded, requests: 1 },
+      { name: 'last-of-2xx', action: respondWith(299), status: succeeded, requests: 1 },
       {
         name: 'empty-codes',
-        action: answer(201, { successCodes: [] }),
+        action: respondWith(201, { successCodes: [] }),
         status: succeeded,
         requests: 1,
       },
       {
         name: 'code-of-its-own',
-        action: answer(404, { successCodes: [404] }),
+        action: respondWith(404, { successCodes: [404] }),
         status: { ...succeeded, outputs: { httpResponse: { statusCode: 404, body: 'ok' } } },
         requests: 1,
       },
       {
         name: 'only-these-codes',
-        action: answer(200, { successCodes: [202] }),
+        action: respondWith(200, { successCodes: [202] }),
         status: failed,
         message: /returned 200/,
         requests: 1,
       },
       ...[400, 401, 403, 404, 409, 422].map((code) => ({
         name: `final-${code}`,
-        action: answer(code),
+        action: respondWith(code),
         status: { ...failed, effect: 'None' as const },
         message: new RegExp(`returned ${code} \\("ok"\\)`),
         requests: 1,
       })),
       ...[408, 425, 429, 500, 503].map((code) => ({
         name: `retried-${code}`,
-        action: answer(code),
+        action: respondWith(code),
         status: { ...failed, retryCount: 1, outputs: { httpResponse: { statusCode: code, body: 'ok' } } },
         message: /2 attempts/,
         requests: 2,
@@ -130,7 +133,7 @@ describe('HTTP requests', () => {
       })),
       ...[502, 504].map((code) => ({
         name: `unclear-${code}`,
-        action: answer(code),
+        action: respondWith(code),
         status: { ...failed, retryCount: 1, effect: 'Unknown' as const },
         requests: 2,
         keys: 1,
@@ -169,14 +172,14 @@ describe('HTTP requests', () => {
       },
       {
         name: 'redirected-away',
-        action: get(`away?status=302&location=${encodeURIComponent('http://169.254.169.254/latest')}`),
+        action: get(`away?status=302&location=${encodeURIComponent(blockedUrl())}`),
         status: { phase: 'Failed', reason: 'EgressRefused', effect: 'Unknown' },
-        message: /169\.254\.169\.254/,
+        message: /0\.0\.0\.0/,
         requests: 1,
       },
       {
-        name: 'metadata',
-        action: { type: 'HTTP', http: { url: 'http://169.254.169.254/latest' } },
+        name: 'blocked-address',
+        action: { type: 'HTTP', http: { url: blockedUrl() } },
         status: { phase: 'Failed', reason: 'EgressRefused', effect: 'None' },
         message: /egress allow list/,
       },
@@ -211,12 +214,15 @@ describe('HTTP requests', () => {
         message: /127\.0\.0\.1:9/,
       },
     ];
-    const ended = await runAll('answers', rows);
-    expectRows(ended, rows);
+    const ended = await runAll('answers', cases);
+    expectCases(ended, cases);
 
-    const named = (name: string) => actionAt(ended, 0, 0, rows.findIndex((row) => row.name === name) + 1);
-    const told = named('told-to-wait');
-    expect(Date.parse(told?.completionTime ?? '') - Date.parse(told?.startTime ?? '')).toBeGreaterThan(1990);
+    const named = (name: string) =>
+      actionAt(ended, 0, 0, cases.findIndex((testCase) => testCase.name === name) + 1);
+    const delayed = named('told-to-wait');
+    expect(Date.parse(delayed?.completionTime ?? '') - Date.parse(delayed?.startTime ?? '')).toBeGreaterThan(
+      1990,
+    );
     expect(recorder.of('/all-attempts').length).toBeGreaterThan(1);
     expect(recorder.of('/all-attempts').length).toBeLessThan(12);
   });
@@ -231,7 +237,7 @@ describe('timeouts', () => {
     });
     const timedOut = { phase: 'Failed', reason: 'Timeout' };
     const short = { timeout: '2s', retryPolicy: ONCE };
-    const rows: Row[] = [
+    const cases: ActionCase[] = [
       {
         name: 'http',
         action: { ...get('slow?delay=20000'), ...short },
@@ -249,7 +255,7 @@ describe('timeouts', () => {
       },
       {
         name: 'job',
-        action: { ...job({ [podAnnotations.hang]: 'true' }), ...short },
+        action: { ...job({ [fakePodAnnotations.hang]: 'true' }), ...short },
         status: timedOut,
         message: /delete/,
       },
@@ -276,14 +282,14 @@ describe('timeouts', () => {
         message: /example\.com\/held/,
       },
     ];
-    const ended = await runAll('late', rows);
-    expectRows(ended, rows);
-    for (const [index, row] of rows.entries()) {
+    const ended = await runAll('late', cases);
+    expectCases(ended, cases);
+    for (const [index, testCase] of cases.entries()) {
       const { startTime = '', completionTime = '' } = actionAt(ended, 0, 0, index + 1) ?? {};
       const took = Date.parse(completionTime) - Date.parse(startTime);
       // A wait for finalizers ends slightly early so that it can report which finalizers remain.
-      expect(took, row.name).toBeGreaterThan(row.name === 'delete' ? 500 : 1500);
-      expect(took, row.name).toBeLessThan(18_000);
+      expect(took, testCase.name).toBeGreaterThan(testCase.name === 'delete' ? 500 : 1500);
+      expect(took, testCase.name).toBeLessThan(18_000);
     }
     const ref = actionAt(ended, 0, 0, 3)?.outputs?.jobRef;
     expect(ref).toMatchObject({ name: expect.any(String), uid: expect.any(String) });
@@ -299,11 +305,11 @@ describe('timeouts', () => {
 
 describe('Job actions', () => {
   it("end with the result of the Job and report its pod's termination message [S3.28]", async () => {
-    const rows: Row[] = [
+    const cases: ActionCase[] = [
       { name: 'good', action: job({}), status: { phase: 'Succeeded' } },
       {
         name: 'bad',
-        action: job({ [podAnnotations.exitCode]: '3', [podAnnotations.message]: 'disk is full' }),
+        action: job({ [fakePodAnnotations.exitCode]: '3', [fakePodAnnotations.message]: 'disk is full' }),
         status: { phase: 'Failed' },
         message: /3.*disk is full|disk is full.*3/s,
       },
@@ -313,7 +319,7 @@ describe('Job actions', () => {
         status: { phase: 'Succeeded' },
       },
     ];
-    expectRows(await runAll('jobs', rows), rows);
+    expectCases(await runAll('jobs', cases), cases);
   });
 });
 

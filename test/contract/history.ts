@@ -7,7 +7,7 @@ export async function historyText(temporal: Client, workflowId: string): Promise
     const id = stage === -1 ? workflowId : `${workflowId}/s${stage}`;
     try {
       const { events } = await temporal.workflow.getHandle(id).fetchHistory();
-      texts.push(decoded(JSON.stringify(events)));
+      texts.push(decodePayloads(JSON.stringify(events)));
     } catch (error) {
       if (stage === -1) throw error;
       return texts.join('\n');
@@ -16,7 +16,7 @@ export async function historyText(temporal: Client, workflowId: string): Promise
 }
 
 /** Decodes payload data, which is base64 in the JSON form of events. */
-const decoded = (json: string): string =>
+const decodePayloads = (json: string): string =>
   json.replaceAll(/"data":"([A-Za-z0-9+/=]*)"/g, (_, data: string) =>
     Buffer.from(data, 'base64').toString('utf8'),
   );

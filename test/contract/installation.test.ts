@@ -9,13 +9,13 @@ import { readEndpoints } from '../../local/endpoints.js';
 import { dataPaths } from '../../local/paths.js';
 import { NO_TRACING } from '../../runtime/tracing/tracing.js';
 import { startReplica } from '../bridge/replica.js';
-import { heal, mend } from '../support/parts.js';
+import { restartDeadComponents, repairStack } from '../support/parts.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { actionAt, condition, http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { expectWhole } from './whole.js';
+import { expectConsistentFinalStatus } from './whole.js';
 
 const exec = promisify(execFile);
 let stack: Stack;
@@ -134,7 +134,7 @@ describe('search attributes', () => {
 });
 
 describe('a worker', () => {
-  afterEach(mend);
+  afterEach(repairStack);
 
   it(
     'is considered lost when it stalls, and no action takes effect twice [S3.4] [S3.10]',
@@ -164,7 +164,7 @@ describe('a worker', () => {
       expect(actionAt(ended, 0, 0, 0)?.retryCount).toBeUndefined();
       expect(recorder.effects('/frozen-one')).toBe(1);
       expect(recorder.of('/frozen-two')).toHaveLength(1);
-      await expectWhole(stack, ended);
+      await expectConsistentFinalStatus(stack, ended);
     },
   );
 
@@ -174,20 +174,20 @@ describe('a worker', () => {
     await stack.simplePlan('alone', [http('a', `${recorder.url}/alone`)]);
     process.kill(await workerPid(), 'SIGKILL');
     const execution = await stack.execute('alone');
-    let missed;
+    let stalled;
     try {
-      missed = await stack.until(execution, (now) => condition(now, 'Progressing')?.reason === 'NoWorker');
+      stalled = await stack.until(execution, (now) => condition(now, 'Progressing')?.reason === 'NoWorker');
     } finally {
       await replica.stop();
     }
-    expect(condition(missed, 'Progressing')).toMatchObject({
+    expect(condition(stalled, 'Progressing')).toMatchObject({
       status: 'False',
       message: expect.stringMatching(/no worker has picked up a task/),
     });
-    expect(missed.status?.phase).toBe('Running');
-    await heal();
+    expect(stalled.status?.phase).toBe('Running');
+    await restartDeadComponents();
     const ended = await stack.ended(execution);
     expect(ended.status?.phase).toBe('Succeeded');
-    await expectWhole(stack, ended);
+    await expectConsistentFinalStatus(stack, ended);
   });
 });

@@ -9,7 +9,7 @@ import type { Recorder } from '../support/recorder.js';
 import { condition, http, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { phasesOf } from '../support/scripted.js';
-import { expectWhole } from './whole.js';
+import { expectConsistentFinalStatus } from './whole.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -45,26 +45,26 @@ async function run(
   );
   await stack.plan(plan, { ...spec, stages: referenced });
   const ended = await stack.ended(await stack.execute(plan));
-  await expectWhole(stack, ended);
+  await expectConsistentFinalStatus(stack, ended);
   return ended;
 }
-const came = (plan: string): string[] =>
+const requestedActions = (plan: string): string[] =>
   recorder.requests
     .filter(({ path }) => path.startsWith(`/${plan}/`))
     .map(({ path }) => path.slice(plan.length + 2));
-const beside = (plan: string): number[] =>
+const concurrentRequestCounts = (plan: string): number[] =>
   recorder.requests
     .filter(({ path }) => path.startsWith(`/${plan}/`))
-    .map((request) => request.beside.filter((path) => path.startsWith(`/${plan}/`)).length);
+    .map((request) => request.concurrentPaths.filter((path) => path.startsWith(`/${plan}/`)).length);
 const phases = (execution: DRPlanExecution): string[] => phasesOf(execution.status?.stageStatuses ?? []);
 
-interface Row {
+interface PolicyCase {
   workflow: 'FailFast' | 'Continue';
   stage: 'Stop' | 'FailFast' | 'Continue' | undefined;
   plan: 'Stop' | 'Continue';
   parallel: boolean;
 }
-const MATRIX: Row[] = (['FailFast', 'Continue'] as const).flatMap((workflow) =>
+const MATRIX: PolicyCase[] = (['FailFast', 'Continue'] as const).flatMap((workflow) =>
   ([undefined, 'Stop', 'FailFast', 'Continue'] as const).flatMap((stage) =>
     (['Stop', 'Continue'] as const).flatMap((plan) =>
       [false, true].map((parallel) => ({ workflow, stage, plan, parallel })),
@@ -73,7 +73,7 @@ const MATRIX: Row[] = (['FailFast', 'Continue'] as const).flatMap((workflow) =>
 );
 
 /** The specified phases for a stage with one failing and one slow workflow, and for the stages after it. */
-function expected({ workflow, stage, plan, parallel }: Row): string[] {
+function expected({ workflow, stage, plan, parallel }: PolicyCase): string[] {
   const policy = stage ?? plan;
   const after = workflow === 'Continue' ? 'after=Succeeded' : 'after=Skipped/FailFast';
   const rest = {
@@ -85,13 +85,13 @@ function expected({ workflow, stage, plan, parallel }: Row): string[] {
       ? 'Failed:slow=Failed/StageFailed,next=Skipped/StageFailed'
       : 'Skipped:slow=Skipped/StageFailed,next=Skipped/StageFailed',
   }[policy];
-  const goesOn = policy === 'Continue';
+  const continues = policy === 'Continue';
   const skipped = (name: string, reason: string) => `${name}=Skipped(Skipped:${name}=Skipped/${reason})`;
   return [
     `s=Failed(Failed:bad=Failed/HTTPStatus,${after} | ${rest})`,
-    goesOn ? 't=Succeeded(Succeeded:t=Succeeded)' : skipped('t', 'PlanStopped'),
-    skipped('u', goesOn ? 'DependencyFailed' : 'PlanStopped'),
-    skipped('v', goesOn ? 'DependencyFailed' : 'PlanStopped'),
+    continues ? 't=Succeeded(Succeeded:t=Succeeded)' : skipped('t', 'PlanStopped'),
+    skipped('u', continues ? 'DependencyFailed' : 'PlanStopped'),
+    skipped('v', continues ? 'DependencyFailed' : 'PlanStopped'),
   ];
 }
 
@@ -101,10 +101,10 @@ describe('failure policies', () => {
     const seen = new Map<number, DRPlanExecution>();
     const worker = async (): Promise<void> => {
       for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-        const [n, row] = next;
+        const [n, policies] = next;
         const plan = `matrix-${n}`;
         // An action that should be interrupted must not finish first, even on a busy machine.
-        const delay = (row.stage ?? row.plan) === 'FailFast' ? 30_000 : 1500;
+        const delay = (policies.stage ?? policies.plan) === 'FailFast' ? 30_000 : 1500;
         const single = (name: string) => [{ actions: [call(plan, name)] }];
         seen.set(
           n,
@@ -113,11 +113,11 @@ describe('failure policies', () => {
             [
               {
                 name: 's',
-                parallel: row.parallel,
-                ...(row.stage !== undefined && { failurePolicy: row.stage }),
+                parallel: policies.parallel,
+                ...(policies.stage !== undefined && { failurePolicy: policies.stage }),
                 workflows: [
                   {
-                    failurePolicy: row.workflow,
+                    failurePolicy: policies.workflow,
                     actions: [call(plan, 'bad', { query: '?status=400' }), call(plan, 'after')],
                   },
                   { actions: [call(plan, 'slow', { query: `?delay=${delay}` }), call(plan, 'next')] },
@@ -127,27 +127,34 @@ describe('failure policies', () => {
               { name: 'u', dependsOn: ['s'], workflows: single('u') },
               { name: 'v', dependsOn: ['u'], workflows: single('v') },
             ],
-            { failurePolicy: row.plan },
+            { failurePolicy: policies.plan },
           ),
         );
       }
     };
     await Promise.all(Array.from({ length: 8 }, worker));
-    for (const [n, row] of MATRIX.entries()) {
+    for (const [n, policies] of MATRIX.entries()) {
       const execution = seen.get(n);
-      expect({ ...row, phases: execution && phases(execution) }).toEqual({ ...row, phases: expected(row) });
+      expect({ ...policies, phases: execution && phases(execution) }).toEqual({
+        ...policies,
+        phases: expected(policies),
+      });
       expect(execution?.status).toMatchObject({ phase: 'Failed', reason: 'StageFailed' });
       // Exactly the actions that are reported as having run sent a request.
-      const ran = expected(row)
+      const ran = expected(policies)
         .join()
         .match(/\w+(?=\/?\w*=(Succeeded|Failed))/g);
       expect(ran).not.toBeNull();
       for (const name of ['after', 'slow', 'next', 't', 'u', 'v']) {
-        const isMeant = new RegExp(`[:,]${name}=(Succeeded|Failed)`).test(expected(row).join());
-        expect({ ...row, name, calls: came(`matrix-${n}`).filter((path) => path === name).length }).toEqual({
-          ...row,
+        const shouldRun = new RegExp(`[:,]${name}=(Succeeded|Failed)`).test(expected(policies).join());
+        expect({
+          ...policies,
           name,
-          calls: isMeant ? 1 : 0,
+          calls: requestedActions(`matrix-${n}`).filter((path) => path === name).length,
+        }).toEqual({
+          ...policies,
+          name,
+          calls: shouldRun ? 1 : 0,
         });
       }
     }
@@ -219,7 +226,7 @@ describe('conditions', () => {
       'actions=Succeeded(Succeeded:off=Skipped/WhenFalse,then=Succeeded)',
     ]);
     expect(ended.status?.phase).toBe('Succeeded');
-    expect(came(plan)).toEqual(['last', 'then']);
+    expect(requestedActions(plan)).toEqual(['last', 'then']);
   });
 
   it('that skip every action let the run succeed, while a run whose only action failed fails [S4.11]', async () => {
@@ -227,7 +234,7 @@ describe('conditions', () => {
       { name: 's', workflows: [{ actions: [call('none', 'a', { when: 'false' })] }] },
     ]);
     expect(none.status).toMatchObject({ phase: 'Succeeded' });
-    expect(came('none')).toEqual([]);
+    expect(requestedActions('none')).toEqual([]);
     const plan = 'nothing';
     const ended = await run(
       plan,
@@ -253,8 +260,8 @@ describe('ordering', () => {
       workflows: [{ actions: [call(plan, name, { query: '?delay=300' })] }],
     });
     await run(plan, ['c', 'a', 'b'].map(stage), { maxConcurrentStages: 3 });
-    expect(came(plan)).toEqual(['c', 'a', 'b']);
-    expect(beside(plan)).toEqual([0, 0, 0]);
+    expect(requestedActions(plan)).toEqual(['c', 'a', 'b']);
+    expect(concurrentRequestCounts(plan)).toEqual([0, 0, 0]);
   });
 
   it.each([
@@ -275,8 +282,11 @@ describe('ordering', () => {
         limit === undefined ? {} : { maxConcurrentStages: limit },
       );
       const first = limit ?? 1;
-      expect([...came(plan).slice(0, first).sort(), ...came(plan).slice(first)]).toEqual(order);
-      expect(beside(plan)).toEqual(together);
+      expect([
+        ...requestedActions(plan).slice(0, first).sort(),
+        ...requestedActions(plan).slice(first),
+      ]).toEqual(order);
+      expect(concurrentRequestCounts(plan)).toEqual(together);
     },
   );
 
@@ -292,11 +302,11 @@ describe('ordering', () => {
       run('wf-all', [{ ...stage('wf-all'), parallel: true }]),
       run('wf-two', [{ ...stage('wf-two'), parallel: true, maxConcurrency: 2 }]),
     ]);
-    expect(came('wf-one')).toEqual(['a', 'b', 'c']);
-    expect(beside('wf-one')).toEqual([0, 0, 0]);
-    expect(beside('wf-all')).toEqual([0, 1, 2]);
-    expect(came('wf-two').at(-1)).toBe('c');
-    expect(beside('wf-two')).toEqual([0, 1, 1]);
+    expect(requestedActions('wf-one')).toEqual(['a', 'b', 'c']);
+    expect(concurrentRequestCounts('wf-one')).toEqual([0, 0, 0]);
+    expect(concurrentRequestCounts('wf-all')).toEqual([0, 1, 2]);
+    expect(requestedActions('wf-two').at(-1)).toBe('c');
+    expect(concurrentRequestCounts('wf-two')).toEqual([0, 1, 1]);
   });
 
   it('runs actions in list order, or as a graph if any has dependsOn [S4.6]', async () => {
@@ -321,10 +331,10 @@ describe('ordering', () => {
         },
       ]),
     ]);
-    expect(came('act-list')).toEqual(['b', 'a']);
-    expect(beside('act-list')).toEqual([0, 0]);
-    expect(came('act-graph').at(-1)).toBe('z');
-    expect(beside('act-graph')).toEqual([0, 1, 0]);
+    expect(requestedActions('act-list')).toEqual(['b', 'a']);
+    expect(concurrentRequestCounts('act-list')).toEqual([0, 0]);
+    expect(requestedActions('act-graph').at(-1)).toBe('z');
+    expect(concurrentRequestCounts('act-graph')).toEqual([0, 1, 0]);
   });
 });
 
@@ -341,7 +351,7 @@ describe('concurrent plans', () => {
     expect(ended.map(({ status }) => status?.phase)).toEqual(names.map(() => 'Succeeded'));
     const together = recorder.requests
       .filter(({ path }) => path.startsWith('/many-'))
-      .map((request) => request.beside.filter((path) => path.startsWith('/many-')).length);
+      .map((request) => request.concurrentPaths.filter((path) => path.startsWith('/many-')).length);
     expect(Math.max(...together)).toBe(names.length - 1);
   });
 });

@@ -8,7 +8,7 @@ import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { actionAt, condition, http, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { expectWhole } from './whole.js';
+import { expectConsistentFinalStatus } from './whole.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -26,7 +26,7 @@ interface ConfigMap {
 }
 const key = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', namespace: stack.namespace, name });
 const dataOf = async (name: string) => (await stack.kube.get<ConfigMap>(key(name)))?.data;
-const make = (name: string, data: Record<string, string>) =>
+const createConfigMap = (name: string, data: Record<string, string>) =>
   stack.create<ConfigMap>({ ...key(name), metadata: { name, namespace: stack.namespace }, data });
 const manifest = (name: string, data: Record<string, string> = {}) =>
   `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${name}}\ndata: ${JSON.stringify(data)}\n`;
@@ -48,17 +48,17 @@ const undoneBy = (path: string): Action['rollback'] => ({
 });
 const undos = (plan: string): string[] =>
   recorder.requests.filter(({ path }) => path.startsWith(`/${plan}/undo`)).map(({ path }) => path);
-const ran = async (plan: string): Promise<DRPlanExecution> => stack.ended(await stack.execute(plan));
-const reverted = async (execution: DRPlanExecution, spec = {}): Promise<DRPlanExecution> => {
+const executePlan = async (plan: string): Promise<DRPlanExecution> => stack.ended(await stack.execute(plan));
+const revertExecution = async (execution: DRPlanExecution, spec = {}): Promise<DRPlanExecution> => {
   const ended = await stack.ended(await stack.revert(execution, spec));
-  await expectWhole(stack, ended);
+  await expectConsistentFinalStatus(stack, ended);
   return ended;
 };
 
 describe('a revert', () => {
   it('runs rollbacks of any type and automatic inverses in reverse order, and lists what it cannot undo [S5.46] [S5.47] [S5.49]', async () => {
-    await make('mixed-old', { a: '1', keep: 'x' });
-    const gone = await make('mixed-gone', { b: '1' });
+    await createConfigMap('mixed-old', { a: '1', keep: 'x' });
+    const gone = await createConfigMap('mixed-gone', { b: '1' });
     await stack.workflow('mixed-1', {
       actions: [
         write('create', 'Create', 'mixed-new', { a: '1' }),
@@ -90,11 +90,11 @@ describe('a revert', () => {
     await stack.plan('mixed', {
       stages: [1, 2].map((n) => ({ name: `s${n}`, workflows: [{ workflowRef: { name: `mixed-${n}` } }] })),
     });
-    const execution = await ran('mixed');
+    const execution = await executePlan('mixed');
     expect(execution.status?.phase).toBe('Succeeded');
     expect(await stack.kube.get(key('mixed-gone'))).toBeUndefined();
 
-    const revert = await reverted(execution);
+    const revert = await revertExecution(execution);
     expect(revert.status).toMatchObject({ phase: 'Succeeded', unreverted: ['1/0/2'] });
     expect(condition(revert, 'FullyReverted')).toMatchObject({ status: 'False' });
     expect(actionAt(revert, 1, 0, 2)).toMatchObject({ phase: 'Skipped', reason: 'NoRollback' });
@@ -122,18 +122,18 @@ describe('a revert', () => {
       }),
       http('c', `${recorder.url}/stops/do`, { rollback: undoneBy('stops/undo-c') }),
     ]);
-    const execution = await ran('stops');
-    const half = await reverted(execution);
-    expect(half.status).toMatchObject({ phase: 'Failed', reason: 'UndoFailed' });
-    expect([...(half.status?.unreverted ?? [])].sort()).toEqual(['0/0/0', '0/0/1']);
+    const execution = await executePlan('stops');
+    const partial = await revertExecution(execution);
+    expect(partial.status).toMatchObject({ phase: 'Failed', reason: 'UndoFailed' });
+    expect([...(partial.status?.unreverted ?? [])].sort()).toEqual(['0/0/0', '0/0/1']);
     expect(undos('stops')).toEqual(['/stops/undo-c', '/stops/undo-b']);
     // A failed revert leaves the plan as it was.
     expect((await stack.getPlan('stops')).status?.phase).toBe('Executed');
-    const whole = await reverted(execution);
-    expect(whole.status?.phase).toBe('Succeeded');
-    expect(condition(whole, 'FullyReverted')).toMatchObject({ status: 'True' });
+    const complete = await revertExecution(execution);
+    expect(complete.status?.phase).toBe('Succeeded');
+    expect(condition(complete, 'FullyReverted')).toMatchObject({ status: 'True' });
     expect(undos('stops').slice(2)).toEqual(['/stops/undo-b', '/stops/undo-a']);
-    expect((await stack.get(execution)).status?.revertedBy?.uid).toBe(whole.metadata.uid);
+    expect((await stack.get(execution)).status?.revertedBy?.uid).toBe(complete.metadata.uid);
     expect((await stack.getPlan('stops')).status?.phase).toBe('Ready');
   });
 
@@ -159,7 +159,7 @@ describe('a revert', () => {
       .getHandle((await stack.get(execution)).status?.temporal?.workflowId ?? '')
       .signal('cancel', 'wrong site');
     const cancelled = await stack.ended(execution);
-    await expectWhole(stack, cancelled);
+    await expectConsistentFinalStatus(stack, cancelled);
     expect(cancelled.status).toMatchObject({ phase: 'Cancelled' });
     await stack.kube.patch(
       {
@@ -171,20 +171,20 @@ describe('a revert', () => {
       { status: { phase: 'Canceled' } },
       { kind: 'merge', subresource: 'status' },
     );
-    const revert = await reverted(execution);
+    const revert = await revertExecution(execution);
     expect(revert.status?.phase).toBe('Succeeded');
     expect(undos('maybe')).toEqual(['/maybe/undo-slow', '/maybe/undo-unclear', '/maybe/undo-done']);
   });
 
   it("works after the run's history is deleted from Temporal [S5.18]", async () => {
-    await make('kept-old', { a: '1' });
+    await createConfigMap('kept-old', { a: '1' });
     await stack.simplePlan('kept', [
       write('apply', 'Apply', 'kept-old', { a: '2' }),
       http('call', `${recorder.url}/kept/do`, {
         rollback: undoneBy('kept/undo-{{ .outputs.call.httpResponse.body }}'),
       }),
     ]);
-    const execution = await ran('kept');
+    const execution = await executePlan('kept');
     const id = execution.status?.temporal?.workflowId ?? '';
     const both = [id, `${id}/s0`];
     for (const workflowId of both) {
@@ -193,7 +193,7 @@ describe('a revert', () => {
         workflowExecution: { workflowId },
       });
     }
-    const isThere = (workflowId: string) =>
+    const exists = (workflowId: string) =>
       stack.temporal.workflow
         .getHandle(workflowId)
         .describe()
@@ -202,7 +202,7 @@ describe('a revert', () => {
           () => false,
         );
     await poll(
-      () => Promise.all(both.map(isThere)),
+      () => Promise.all(both.map(exists)),
       (there) => !there.includes(true),
       90_000,
     );
@@ -211,7 +211,7 @@ describe('a revert', () => {
       { spec: { actions: [http('other', `${recorder.url}/kept/other`)] } },
       { kind: 'merge' },
     );
-    const revert = await reverted(execution);
+    const revert = await revertExecution(execution);
     expect(revert.status).toMatchObject({ phase: 'Succeeded' });
     expect(await dataOf('kept-old')).toEqual({ a: '1' });
     expect(undos('kept')).toEqual(['/kept/undo-ok']);
@@ -221,29 +221,29 @@ describe('a revert', () => {
     await stack.simplePlan('older', [
       http('a', `${recorder.url}/older/do`, { rollback: undoneBy('older/undo') }),
     ]);
-    const first = await ran('older');
+    const first = await executePlan('older');
     const second = await stack.ended(await stack.execute('older', { rerun: 'Allowed' }));
     await expect(stack.revert(first)).rejects.toThrow(new RegExp(second.metadata.name));
-    expect((await reverted(first, { force: true })).status?.phase).toBe('Succeeded');
+    expect((await revertExecution(first, { force: true })).status?.phase).toBe('Succeeded');
     expect((await stack.getPlan('older')).status?.phase).toBe('Executed');
-    expect((await reverted(second)).status?.phase).toBe('Succeeded');
+    expect((await revertExecution(second)).status?.phase).toBe('Succeeded');
   });
 
   it('does not overwrite a later change by another plan [S3.16] [S4.14]', async () => {
-    await make('contested', { site: 'home' });
+    await createConfigMap('contested', { site: 'home' });
     for (const site of ['one', 'two']) {
       await stack.simplePlan(`site-${site}`, [write('apply', 'Apply', 'contested', { site })]);
     }
-    const one = await ran('site-one');
-    const two = await ran('site-two');
+    const one = await executePlan('site-one');
+    const two = await executePlan('site-two');
     expect(two.status?.phase).toBe('Succeeded');
-    const blocked = await reverted(one);
+    const blocked = await revertExecution(one);
     expect(blocked.status?.phase).toBe('Failed');
     expect(actionAt(blocked, 0, 0, 0)).toMatchObject({ phase: 'Failed', reason: 'Conflict' });
     expect(await dataOf('contested')).toEqual({ site: 'two' });
-    expect((await reverted(two)).status?.phase).toBe('Succeeded');
+    expect((await revertExecution(two)).status?.phase).toBe('Succeeded');
     expect(await dataOf('contested')).toEqual({ site: 'one' });
-    expect((await reverted(one)).status?.phase).toBe('Succeeded');
+    expect((await revertExecution(one)).status?.phase).toBe('Succeeded');
     expect(await dataOf('contested')).toEqual({ site: 'home' });
   });
 });
@@ -276,13 +276,16 @@ describe('a rollback inside a failed run', () => {
     const [patient, forced] = await Promise.all([start('patient'), start('forced')]);
     await stack.temporal.workflow.getHandle(patient.id).signal('cancel');
     await stack.temporal.workflow.getHandle(forced.id).signal('cancel', { force: true, reason: 'enough' });
-    const [done, cut] = await Promise.all([stack.ended(patient.execution), stack.ended(forced.execution)]);
+    const [done, stopped] = await Promise.all([
+      stack.ended(patient.execution),
+      stack.ended(forced.execution),
+    ]);
     expect(undos('patient')).toEqual(['/patient/undo-b', '/patient/undo-a']);
     expect(condition(done, 'RolledBack')).toMatchObject({ status: 'True' });
     expect(undos('forced')).toEqual(['/forced/undo-b']);
-    expect(condition(cut, 'RolledBack')).toMatchObject({ status: 'False' });
-    await expectWhole(stack, done);
-    await expectWhole(stack, cut);
+    expect(condition(stopped, 'RolledBack')).toMatchObject({ status: 'False' });
+    await expectConsistentFinalStatus(stack, done);
+    await expectConsistentFinalStatus(stack, stopped);
   });
 });
 
@@ -382,7 +385,7 @@ describe('an action whose object is rejected at admission', () => {
       ],
       { workflow: { failurePolicy: 'Continue' } },
     );
-    const ended = await ran('denied');
+    const ended = await executePlan('denied');
     expect(actionAt(ended, 0, 0, 0)).toMatchObject({ phase: 'Failed', effect: 'None' });
     expect(actionAt(ended, 0, 0, 0)?.retryCount).toBeUndefined();
     expect(actionAt(ended, 0, 0, 0)?.message).toContain('house rule 12');

@@ -10,13 +10,13 @@ import { servers } from '../support/servers.js';
 import { actionAt, condition, http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { historyText } from './history.js';
-import { expectWhole } from './whole.js';
+import { expectConsistentFinalStatus } from './whole.js';
 
 let stack: Stack;
-let unreviewed: Stack;
+let withoutAdmission: Stack;
 let recorder: Recorder;
 beforeAll(async () => {
-  [stack, unreviewed, recorder] = await Promise.all([
+  [stack, withoutAdmission, recorder] = await Promise.all([
     openStack('runs'),
     openStack('runs-unreviewed', { admission: 'disabled' }),
     startRecorder(),
@@ -24,7 +24,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await recorder.close();
-  await Promise.all([stack.close(), unreviewed.close()]);
+  await Promise.all([stack.close(), withoutAdmission.close()]);
 });
 
 const key = (kind: 'DRPlan' | 'DRPlanExecution' | 'DRWorkflow', name: string, of = stack) => ({
@@ -34,7 +34,7 @@ const key = (kind: 'DRPlan' | 'DRPlanExecution' | 'DRWorkflow', name: string, of
   name,
 });
 const status = [{ name: 'status', default: 200 }];
-const again = (value: number) => ({
+const rerunWithStatus = (value: number) => ({
   rerun: 'Allowed' as const,
   params: [{ name: 'status', value }],
 });
@@ -130,7 +130,7 @@ describe('an execution', () => {
         {
           apiVersion: API_VERSION,
           kind: 'DRPlanExecution',
-          metadata: { name: unique('all'), namespace: unreviewed.namespace },
+          metadata: { name: unique('all'), namespace: withoutAdmission.namespace },
           spec: {
             ...Object.fromEntries(names.map((name) => [name, value])),
             planRef: 'fixed',
@@ -176,7 +176,7 @@ describe('an execution', () => {
       uid: execution.metadata.uid,
       phase: 'Running',
     });
-    await expectWhole(stack, ended);
+    await expectConsistentFinalStatus(stack, ended);
     // No other phase may appear, including the legacy phases `Validating` and `Canceled`.
     const phases = new Set(executions.seen.map((seen) => seen.status?.phase ?? ''));
     expect([...phases].filter((phase) => !['', 'Pending', 'Running', 'Succeeded'].includes(phase))).toEqual(
@@ -214,24 +214,26 @@ describe('an execution', () => {
       const names = Array.from({ length: 9 }, (_, n) => `huge-${n}`);
       await Promise.all(
         names.map((name) =>
-          unreviewed.workflow(name, {
+          withoutAdmission.workflow(name, {
             actions: [
               { name: 'a', type: 'HTTP', http: { url: `${recorder.url}/huge`, method: 'POST', body } },
             ],
           }),
         ),
       );
-      await unreviewed.create({
-        ...key('DRPlan', 'huge', unreviewed),
-        metadata: { name: 'huge', namespace: unreviewed.namespace },
+      await withoutAdmission.create({
+        ...key('DRPlan', 'huge', withoutAdmission),
+        metadata: { name: 'huge', namespace: withoutAdmission.namespace },
         spec: { stages: [{ name: 's', workflows: names.map((name) => ({ workflowRef: { name } })) }] },
       });
-      const ended = await unreviewed.ended(await unreviewed.execute('huge'));
+      const ended = await withoutAdmission.ended(await withoutAdmission.execute('huge'));
       expect(ended.status).toMatchObject({ phase: 'Failed' });
       expect(ended.status?.message).toMatch(/MiB.*8(\.0)? MiB.*split the plan/);
       expect(recorder.of('/huge')).toHaveLength(0);
-      expect((await unreviewed.getPlan('huge')).status?.currentExecution).toBeUndefined();
-      await Promise.all(names.map((name) => unreviewed.kube.delete(key('DRWorkflow', name, unreviewed))));
+      expect((await withoutAdmission.getPlan('huge')).status?.currentExecution).toBeUndefined();
+      await Promise.all(
+        names.map((name) => withoutAdmission.kube.delete(key('DRWorkflow', name, withoutAdmission))),
+      );
     },
   );
 
@@ -249,7 +251,7 @@ describe('an execution', () => {
       ],
       { workflow: { parameters: [...status, { name: 'delay', default: 0 }] } },
     );
-    const failed = await stack.ended(await stack.execute('told', again(400)));
+    const failed = await stack.ended(await stack.execute('told', rerunWithStatus(400)));
     const cancelled = await stack.execute('told', {
       params: [{ name: 'delay', value: 20_000 }],
     });
@@ -260,9 +262,9 @@ describe('an execution', () => {
       { kind: 'merge' },
     );
     await stack.ended(cancelled);
-    const good = await stack.ended(await stack.execute('told', again(200)));
-    const half = await stack.ended(await stack.revert(good));
-    expect(half.status).toMatchObject({ phase: 'Failed', reason: 'UndoFailed' });
+    const good = await stack.ended(await stack.execute('told', rerunWithStatus(200)));
+    const partial = await stack.ended(await stack.revert(good));
+    expect(partial.status).toMatchObject({ phase: 'Failed', reason: 'UndoFailed' });
     const undone = await stack.ended(await stack.revert(good));
     expect(undone.status?.phase).toBe('Succeeded');
 
@@ -270,7 +272,7 @@ describe('an execution', () => {
       [failed, ['ActionFailed', 'ExecutionFailed', 'ExecutionStarted']],
       [cancelled, ['ActionFailed', 'ExecutionCancelled', 'ExecutionStarted']],
       [good, ['ExecutionStarted', 'ExecutionSucceeded']],
-      [half, ['ActionFailed', 'RevertFailed', 'RevertStarted']],
+      [partial, ['ActionFailed', 'RevertFailed', 'RevertStarted']],
       [undone, ['RevertStarted', 'RevertSucceeded']],
     ]);
     const reasons = async (): Promise<string[][]> => {
@@ -288,34 +290,35 @@ describe('an execution', () => {
       [...expected.values()].every((wanted, n) => wanted.every((reason) => now[n]?.includes(reason))),
     );
     expect(all.map((found) => found.sort())).toEqual([...expected.values()]);
-    for (const one of [failed, await stack.get(cancelled), half, undone]) await expectWhole(stack, one);
+    for (const one of [failed, await stack.get(cancelled), partial, undone])
+      await expectConsistentFinalStatus(stack, one);
   });
 
   it('has the finalizer of bcs-drplan-controller removed when it is reconciled [S1.11]', async () => {
-    await unreviewed.simplePlan('legacy', [http('a', `${recorder.url}/legacy`)]);
+    await withoutAdmission.simplePlan('legacy', [http('a', `${recorder.url}/legacy`)]);
     const create = (name: string) =>
-      unreviewed.create<DRPlanExecution>({
-        ...key('DRPlanExecution', name, unreviewed),
-        metadata: { name, namespace: unreviewed.namespace, finalizers: [FINALIZERS.legacyExecution] },
+      withoutAdmission.create<DRPlanExecution>({
+        ...key('DRPlanExecution', name, withoutAdmission),
+        metadata: { name, namespace: withoutAdmission.namespace, finalizers: [FINALIZERS.legacyExecution] },
         spec: { planRef: 'legacy', operationType: 'Execute' },
       });
-    const ended = await unreviewed.ended(await create('met'));
+    const ended = await withoutAdmission.ended(await create('met'));
     expect(ended.status?.phase).toBe('Succeeded');
     await poll(
-      () => unreviewed.get(ended),
+      () => withoutAdmission.get(ended),
       ({ metadata }) => metadata.finalizers === undefined,
     );
     // An execution that bcs-drplan-controller finished without removing its finalizer.
     await create('old');
-    await unreviewed.ended({ ...ended, metadata: { ...ended.metadata, name: 'old' } });
-    await unreviewed.kube.patch(
-      key('DRPlanExecution', 'old', unreviewed),
+    await withoutAdmission.ended({ ...ended, metadata: { ...ended.metadata, name: 'old' } });
+    await withoutAdmission.kube.patch(
+      key('DRPlanExecution', 'old', withoutAdmission),
       { metadata: { finalizers: [FINALIZERS.legacyExecution] } },
       { kind: 'merge' },
     );
-    await unreviewed.kube.delete(key('DRPlanExecution', 'old', unreviewed));
+    await withoutAdmission.kube.delete(key('DRPlanExecution', 'old', withoutAdmission));
     await poll(
-      () => unreviewed.kube.get(key('DRPlanExecution', 'old', unreviewed)),
+      () => withoutAdmission.kube.get(key('DRPlanExecution', 'old', withoutAdmission)),
       (found) => found === undefined,
     );
   });
@@ -342,7 +345,7 @@ describe('an execution', () => {
     const now = await stack.temporal.workflow.getHandle(workflowId).describe();
     expect(now.runId).not.toBe(runId);
     expect(ended.status).toMatchObject({ phase: 'Succeeded', temporal: { workflowId, runId: now.runId } });
-    await expectWhole(stack, ended);
+    await expectConsistentFinalStatus(stack, ended);
     for (const path of ['/reset-one', '/reset-two', '/reset-three']) expect(recorder.effects(path)).toBe(1);
     // The non-interruptible action finished before it was restarted.
     expect(recorder.of('/reset-two')).toHaveLength(2);
@@ -356,13 +359,13 @@ describe('a plan', () => {
     });
     const ended: DRPlanExecution[] = [];
     for (let n = 0; n < 12; n += 1) {
-      const last = await stack.ended(await stack.execute('ten', again(n === 11 ? 400 : 200)));
+      const last = await stack.ended(await stack.execute('ten', rerunWithStatus(n === 11 ? 400 : 200)));
       ended.push(last);
     }
-    const rows = [...ended].reverse().slice(0, 10);
+    const newest = [...ended].reverse().slice(0, 10);
     const history = async () => (await stack.getPlan('ten')).status?.executionHistory;
     expect(await history()).toMatchObject(
-      rows.map(({ metadata, status: { phase, completionTime } = {} }) => ({
+      newest.map(({ metadata, status: { phase, completionTime } = {} }) => ({
         name: metadata.name,
         namespace: stack.namespace,
         uid: metadata.uid,
@@ -388,13 +391,13 @@ describe('a plan', () => {
         ),
       ({ items }) => items.every(({ spec }) => spec.planRef !== 'ten'),
     );
-    expect((await history())?.map(({ uid }) => uid)).toEqual(rows.map(({ metadata }) => metadata.uid));
+    expect((await history())?.map(({ uid }) => uid)).toEqual(newest.map(({ metadata }) => metadata.uid));
     // An execution that reuses a name gets its own history entry.
-    const name = rows[1]?.metadata.name ?? '';
-    const twin = await stack.ended(await stack.execute('ten', again(200), name));
-    expect((await history())?.filter((row) => row.name === name).map(({ uid }) => uid)).toEqual([
+    const name = newest[1]?.metadata.name ?? '';
+    const twin = await stack.ended(await stack.execute('ten', rerunWithStatus(200), name));
+    expect((await history())?.filter((entry) => entry.name === name).map(({ uid }) => uid)).toEqual([
       twin.metadata.uid,
-      rows[1]?.metadata.uid,
+      newest[1]?.metadata.uid,
     ]);
 
     await stack.kube.patch(key('DRPlan', 'ten'), { spec: { description: 'edited' } }, { kind: 'merge' });
@@ -406,7 +409,7 @@ describe('a plan', () => {
   });
 
   it('uses workflows from its own namespace by default, and is labeled with its workflow if it has only one [S1.15] [S1.16]', async () => {
-    for (const where of [stack, unreviewed]) {
+    for (const where of [stack, withoutAdmission]) {
       await where.workflow('shared', {
         actions: [http('a', `${recorder.url}/shared-${where === stack ? 'own' : 'other'}`)],
       });
@@ -417,7 +420,7 @@ describe('a plan', () => {
     await stack.plan('own', { stages: [{ name: 's', workflows: [use()] }] });
     await stack.plan('both', {
       stages: [
-        { name: 's', workflows: [use(unreviewed.namespace)] },
+        { name: 's', workflows: [use(withoutAdmission.namespace)] },
         { name: 't', workflows: [use()] },
       ],
     });

@@ -3,12 +3,12 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Kind } from '../../api/core/group.js';
-import { ask } from '../admission/asking.js';
+import { submitObject } from '../admission/asking.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { expectWhole } from './whole.js';
+import { expectConsistentFinalStatus } from './whole.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -62,7 +62,7 @@ describe('samples', () => {
     );
     const execution = await stack.ended(await stack.execute(plan));
     expect(execution.status?.message).toMatch(/^\d stages? completed$/);
-    await expectWhole(stack, execution);
+    await expectConsistentFinalStatus(stack, execution);
     if (plan === 'first') {
       expect(JSON.parse(recorder.of('/samples/tell')[0]?.body ?? '')).toEqual({ plan: 'first', attempts: 2 });
       // A failover depends on the override being applied immediately.
@@ -89,19 +89,22 @@ describe('samples', () => {
     ['switchover.yaml', 'web-switchover-plan', 'web-switchover-b', { priority: 800 }],
   ])(
     'in %s are accepted unchanged, with explicitly named executions [S1.2]',
-    async (file, plan, made, spec) => {
+    async (file, plan, objectName, spec) => {
       await apply(file);
       await poll(
         () => stack.getPlan(plan),
         ({ status }) => status?.phase === 'Ready',
       );
       const run = await stack.execute(plan, {}, `${plan}-exec-001`);
-      await expectWhole(stack, await stack.ended(run));
-      expect((await localization(1, made))?.spec).toMatchObject({ ...spec, overridePolicy: 'ApplyNow' });
+      await expectConsistentFinalStatus(stack, await stack.ended(run));
+      expect((await localization(1, objectName))?.spec).toMatchObject({
+        ...spec,
+        overridePolicy: 'ApplyNow',
+      });
       const revert = await stack.revert(run);
       expect((await stack.ended(revert)).status?.phase).toBe('Succeeded');
       await poll(
-        () => localization(1, made),
+        () => localization(1, objectName),
         (found) => found === undefined,
       );
     },
@@ -138,8 +141,8 @@ describe('samples', () => {
       /int.*number/s,
     ],
   ])('with %s are rejected with an explanation [S1.2]', async (_, kind, spec, message) => {
-    const asked = await ask(stack.namespace, kind, 'refused', spec, { dryRun: true });
-    expect(asked.message).toMatch(message);
-    expect([400, 422]).toContain(asked.status);
+    const response = await submitObject(stack.namespace, kind, 'refused', spec, { dryRun: true });
+    expect(response.message).toMatch(message);
+    expect([400, 422]).toContain(response.status);
   });
 });

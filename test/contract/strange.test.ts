@@ -2,11 +2,11 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
 import type { Kind } from '../../api/core/group.js';
-import { checkObjects } from '../../client/cli/plan/manifests/check.js';
-import { pickObjects } from '../../client/cli/plan/manifests/objects.js';
+import { validateFileObjects } from '../../client/cli/plan/manifests/check.js';
+import { selectDroverObjects } from '../../client/cli/plan/manifests/objects.js';
 import { parseManifests } from '../../client/cli/plan/manifests/parse.js';
-import { NO_SURROUNDINGS } from '../../client/cli/plan/manifests/surroundings.js';
-import { ask } from '../admission/asking.js';
+import { NO_EXTERNAL_OBJECTS } from '../../client/cli/plan/manifests/surroundings.js';
+import { submitObject } from '../admission/asking.js';
 import type { Action } from '../../api/plan/types.js';
 import { servers } from '../support/servers.js';
 import { openStack, unique } from '../support/stack.js';
@@ -34,11 +34,11 @@ const bomb = Array.from(
 ).join('\n');
 
 /** Returns the errors that `drover validate` reports for the same object in a file. */
-function offline(kind: Kind, name: string, spec: unknown): string {
+function validateOffline(kind: Kind, name: string, spec: unknown): string {
   const text = JSON.stringify({ apiVersion: API_VERSION, kind, metadata: { name }, spec });
   const { objects, faults } = parseManifests({ file: 'object.json', text });
-  const { objects: picked } = pickObjects(objects, 'default');
-  const problems = checkObjects(picked, NO_SURROUNDINGS).flatMap((object) => object.problems);
+  const { objects: picked } = selectDroverObjects(objects, 'default');
+  const problems = validateFileObjects(picked, NO_EXTERNAL_OBJECTS).flatMap((object) => object.problems);
   return [...faults, ...problems.filter(({ severity }) => severity === 'error')]
     .map(({ message, ...place }) => `${'path' in place ? String(place.path) : ''}: ${message}`)
     .join('; ');
@@ -93,12 +93,12 @@ it.each<[string, () => string, RegExp]>([
   ['no object', () => '---\n---\n', /manifest/],
 ])('rejects a manifest with %s [SEC11] [S6.17]', async (_, text, message) => {
   const spec = { actions: [manifest(text())] };
-  const asked = await ask(stack.namespace, 'DRWorkflow', 'bad', spec, { dryRun: true });
-  expect(asked.message).toMatch(/spec\.actions\[0\]\.resource\.manifest/);
-  expect(asked.message).toMatch(message);
-  expect(asked.message.length).toBeLessThan(4000);
-  expect(asked.status).toBe(422);
-  expect(offline('DRWorkflow', 'bad', spec)).toMatch(message);
+  const response = await submitObject(stack.namespace, 'DRWorkflow', 'bad', spec, { dryRun: true });
+  expect(response.message).toMatch(/spec\.actions\[0\]\.resource\.manifest/);
+  expect(response.message).toMatch(message);
+  expect(response.message.length).toBeLessThan(4000);
+  expect(response.status).toBe(422);
+  expect(validateOffline('DRWorkflow', 'bad', spec)).toMatch(message);
 });
 
 it.each<[string, (text: string) => Action]>([
@@ -140,10 +140,10 @@ it.each<[string, (text: string) => Action]>([
     ['a: 1\na: 2\n', /duplicate key "a"/],
   ] as const) {
     const spec = { actions: [action(text)] };
-    const asked = await ask(stack.namespace, 'DRWorkflow', 'bad', spec, { dryRun: true });
-    expect(asked.message).toMatch(message);
-    expect(asked.status).toBe(422);
-    expect(offline('DRWorkflow', 'bad', spec)).toMatch(message);
+    const response = await submitObject(stack.namespace, 'DRWorkflow', 'bad', spec, { dryRun: true });
+    expect(response.message).toMatch(message);
+    expect(response.status).toBe(422);
+    expect(validateOffline('DRWorkflow', 'bad', spec)).toMatch(message);
   }
 });
 
@@ -172,10 +172,10 @@ it('rejects a value nested 300 levels deep in every parameter list [S6.17]', asy
     ['DRPlanExecution', { planRef: 'p', operationType: 'Execute', params: [{ name: 'p', value: deep }] }],
   ];
   for (const [kind, spec] of specs) {
-    const asked = await ask(stack.namespace, kind, 'deep', spec, { dryRun: true });
-    expect(asked.message).toMatch(/nested more than 64 levels deep/);
-    expect(asked.status).toBe(422);
-    expect(offline(kind, 'deep', spec)).toMatch(/nested more than 100 levels deep/);
+    const response = await submitObject(stack.namespace, kind, 'deep', spec, { dryRun: true });
+    expect(response.message).toMatch(/nested more than 64 levels deep/);
+    expect(response.status).toBe(422);
+    expect(validateOffline(kind, 'deep', spec)).toMatch(/nested more than 100 levels deep/);
   }
 });
 
@@ -194,22 +194,22 @@ it.each<[string, 'DRWorkflow' | 'DRPlan' | 'DRPlanExecution', unknown, RegExp]>(
   ],
   ['a plan', 'DRPlanExecution', { planRef: 'n'.repeat(10_000), operationType: 'Execute' }, /planRef/],
 ])('rejects a 10,000-character name for %s [SEC11] [S6.17]', async (_, kind, spec, message) => {
-  const asked = await ask(stack.namespace, kind, unique('long'), spec, { dryRun: true });
-  expect(asked.message).toMatch(message);
-  expect(asked.status).toBe(422);
+  const response = await submitObject(stack.namespace, kind, unique('long'), spec, { dryRun: true });
+  expect(response.message).toMatch(message);
+  expect(response.status).toBe(422);
 });
 
 it('rejects a deeply nested body without crashing the webhook [SEC11] [S6.17]', async () => {
   const deep: unknown = JSON.parse(`${'['.repeat(2000)}${']'.repeat(2000)}`);
-  const asked = await ask(
+  const response = await submitObject(
     stack.namespace,
     'DRWorkflow',
     unique('deep'),
     { actions: [{ name: 'a', type: 'Job', job: { template: { spec: deep } } }] },
     { dryRun: true },
   );
-  expect([400, 422]).toContain(asked.status);
-  expect(asked.message).not.toMatch(/failed calling webhook/);
+  expect([400, 422]).toContain(response.status);
+  expect(response.message).not.toMatch(/failed calling webhook/);
 });
 
 it('accepts 1 MiB of parameters, and reports the reason when the API server rejects a larger request [S6.17]', async () => {
@@ -218,9 +218,9 @@ it('accepts 1 MiB of parameters, and reports the reason when the API server reje
     stages: [stage],
     globalParams: Array.from({ length: 10 }, (_, n) => ({ name: `p${n}`, value: '漢'.repeat(bytes / 30) })),
   });
-  const megabyte = await ask(stack.namespace, 'DRPlan', 'large', plan(1024 * 1024));
+  const megabyte = await submitObject(stack.namespace, 'DRPlan', 'large', plan(1024 * 1024));
   expect(megabyte).toMatchObject({ message: '', status: 201 });
-  const four = await ask(stack.namespace, 'DRPlan', 'larger', plan(4 * 1024 * 1024));
+  const four = await submitObject(stack.namespace, 'DRPlan', 'larger', plan(4 * 1024 * 1024));
   expect(four.message).toMatch(/too large/i);
   expect([413, 500]).toContain(four.status);
 });

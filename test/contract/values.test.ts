@@ -4,17 +4,17 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { DRPlanExecution } from '../../api/plan/types.js';
-import { ask } from '../admission/asking.js';
+import { submitObject } from '../admission/asking.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { actionAt, http, openStack, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
 let stack: Stack;
-let unreviewed: Stack;
+let withoutAdmission: Stack;
 let recorder: Recorder;
 beforeAll(async () => {
-  [stack, unreviewed, recorder] = await Promise.all([
+  [stack, withoutAdmission, recorder] = await Promise.all([
     openStack('values'),
     openStack('values-unreviewed', { admission: 'disabled' }),
     startRecorder(),
@@ -22,7 +22,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await recorder.close();
-  await Promise.all([stack.close(), unreviewed.close()]);
+  await Promise.all([stack.close(), withoutAdmission.close()]);
 });
 
 const configMap = (name: string) =>
@@ -284,12 +284,12 @@ describe('parameters', () => {
       parameters: [{ name: 'used', default: 'a' }],
       actions: [http('a', `${recorder.url}/{{ .params.used }}`)],
     });
-    const plan = await ask(stack.namespace, 'DRPlan', unique('unknown'), {
+    const plan = await submitObject(stack.namespace, 'DRPlan', unique('unknown'), {
       globalParams: [{ name: 'nobody', value: 'x' }],
       stages: [{ name: 's', workflows: [{ workflowRef: { name: 'unused' } }] }],
     });
     expect(plan).toMatchObject({ status: 201, warnings: [expect.stringMatching(/nobody/)] });
-    const workflow = await ask(stack.namespace, 'DRWorkflow', unique('unused'), {
+    const workflow = await submitObject(stack.namespace, 'DRWorkflow', unique('unused'), {
       parameters: [{ name: 'never', default: 'a' }],
       actions: [http('a', `${recorder.url}/`)],
     });
@@ -322,9 +322,9 @@ describe('parameters', () => {
         },
       ],
     ] as const) {
-      const asked = await ask(stack.namespace, kind, unique('bad'), spec);
-      expect(asked.message).toMatch(message);
-      expect(asked.status).toBe(422);
+      const response = await submitObject(stack.namespace, kind, unique('bad'), spec);
+      expect(response.message).toMatch(message);
+      expect(response.status).toBe(422);
     }
     const ended = await stack.ended(await stack.execute(name, { params: params(good) }));
     expect(ended.status?.phase).toBe('Succeeded');
@@ -422,7 +422,7 @@ describe('placeholders', () => {
         },
       },
     };
-    const asked = await ask(stack.namespace, 'DRWorkflow', unique('bad'), {
+    const response = await submitObject(stack.namespace, 'DRWorkflow', unique('bad'), {
       parameters: [{ name: 'x', default: 'a' }],
       actions: [
         job,
@@ -430,31 +430,31 @@ describe('placeholders', () => {
         http('later', 'http://x/'),
       ],
     });
-    expect(asked.message).toMatch(/denied the request/);
-    expect(asked.message).toMatch(message);
-    expect(asked.message).toMatch(/spec\.actions\[1\]\.http/);
-    expect(asked.message).not.toMatch(/spec\.actions\[[02]\]/);
+    expect(response.message).toMatch(/denied the request/);
+    expect(response.message).toMatch(message);
+    expect(response.message).toMatch(/spec\.actions\[1\]\.http/);
+    expect(response.message).not.toMatch(/spec\.actions\[[02]\]/);
   });
 
   it('without a value fail the execution before any action runs if admission was bypassed [S2.10]', async () => {
-    await unreviewed.workflow('late', {
+    await withoutAdmission.workflow('late', {
       actions: [
         http('first', `${recorder.url}/late`),
         http('second', `${recorder.url}/late/{{ .params.x }}`),
       ],
     });
-    await unreviewed.plan('late', {
+    await withoutAdmission.plan('late', {
       globalParams: [{ name: 'x', value: 'there' }],
       stages: [{ name: 's', workflows: [{ workflowRef: { name: 'late' } }] }],
     });
     const key = {
       apiVersion: 'dr.bkbcs.tencent.com/v1alpha1',
       kind: 'DRPlan',
-      namespace: unreviewed.namespace,
+      namespace: withoutAdmission.namespace,
       name: 'late',
     };
-    await unreviewed.kube.patch(key, { spec: { globalParams: [] } }, { kind: 'merge' });
-    const ended: DRPlanExecution = await unreviewed.ended(await unreviewed.execute('late'));
+    await withoutAdmission.kube.patch(key, { spec: { globalParams: [] } }, { kind: 'merge' });
+    const ended: DRPlanExecution = await withoutAdmission.ended(await withoutAdmission.execute('late'));
     expect(ended.status).toMatchObject({ phase: 'Failed', completionTime: expect.any(String) });
     expect(ended.status?.message).toContain('"x"');
     expect(recorder.of('/late')).toHaveLength(0);

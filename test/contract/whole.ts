@@ -19,7 +19,7 @@ function items({ status }: DRPlanExecution) {
 /**
  * Checks the status of a finished execution, and that its plan is unlocked and has exactly one history entry for it.
  */
-export async function expectWhole(stack: Stack, execution: DRPlanExecution): Promise<void> {
+export async function expectConsistentFinalStatus(stack: Stack, execution: DRPlanExecution): Promise<void> {
   const { status, metadata } = execution;
   expect(['Succeeded', 'Failed', 'Cancelled']).toContain(status?.phase);
   expect(status?.completionTime).toBeDefined();
@@ -50,6 +50,6 @@ export async function expectWhole(stack: Stack, execution: DRPlanExecution): Pro
   const plan = await stack.getPlan(execution.spec.planRef);
   expect(plan.status?.currentExecution?.uid).not.toBe(metadata.uid);
   expect(plan.status?.lastProcessedTrigger).toBeUndefined();
-  const rows = plan.status?.executionHistory?.filter(({ uid }) => uid === metadata.uid) ?? [];
-  expect(rows).toMatchObject([{ phase: status?.phase, completionTime: status?.completionTime }]);
+  const entries = plan.status?.executionHistory?.filter(({ uid }) => uid === metadata.uid) ?? [];
+  expect(entries).toMatchObject([{ phase: status?.phase, completionTime: status?.completionTime }]);
 }

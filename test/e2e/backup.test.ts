@@ -20,12 +20,12 @@ beforeAll(async () => {
   [stack, recorder] = await Promise.all([openStack('backup'), startRecorder()]);
   // A backup covers all namespaces, but nothing can be restored into the terminating namespaces of earlier test files.
   // Some are held by leftovers, such as states with resources, so those are force-deleted first.
-  await poll(letGo, (left) => left.length === 0, 180_000);
+  await poll(forceDeleteLeftovers, (left) => left.length === 0, 180_000);
   file = join(await mkdtemp(join(tmpdir(), 'drover-backup-')), 'drover.tar');
 });
-async function letGo(): Promise<string[]> {
+async function forceDeleteLeftovers(): Promise<string[]> {
   const namespaces = (await stack.kube.list<KubeObject>({ apiVersion: 'v1', kind: 'Namespace' })).items;
-  const going = new Set(
+  const terminating = new Set(
     namespaces
       .filter(({ metadata }) => metadata.deletionTimestamp !== undefined)
       .map(({ metadata }) => metadata.name),
@@ -37,7 +37,7 @@ async function letGo(): Promise<string[]> {
   );
   const left = lists
     .flatMap(({ items }) => items)
-    .filter(({ metadata }) => going.has(metadata.namespace ?? ''));
+    .filter(({ metadata }) => terminating.has(metadata.namespace ?? ''));
   for (const { apiVersion = '', kind = '', metadata } of left) {
     const key = { apiVersion, kind, namespace: metadata.namespace ?? '', name: metadata.name };
     if (metadata.deletionTimestamp === undefined) {
@@ -63,13 +63,13 @@ const remove = async (kind: string, name: string, apiVersion = API_VERSION): Pro
     (found) => found === undefined,
   );
 };
-const site = async (): Promise<unknown> => {
+const readActiveSite = async (): Promise<unknown> => {
   const key = { apiVersion: 'v1', kind: 'ConfigMap', namespace: stack.namespace, name: 'site' };
   return (await stack.kube.get<KubeObject & { data?: Record<string, string> }>(key))?.data?.['at'];
 };
 
 /** Runs a plan, takes a backup, and deletes the plan's objects. */
-async function runAndLose(): Promise<DRPlanExecution> {
+async function runAndDeleteObjects(): Promise<DRPlanExecution> {
   const { namespace } = stack;
   await stack.create({
     apiVersion: 'v1',
@@ -90,7 +90,7 @@ async function runAndLose(): Promise<DRPlanExecution> {
   await stack.simplePlan('stays', [http('call', `${recorder.url}/stays`)]);
   const ended = await stack.ended(await stack.execute('move'));
   expect(ended.status?.phase).toBe('Succeeded');
-  expect(await site()).toBe('b');
+  expect(await readActiveSite()).toBe('b');
   const taken = await drover('backup', file, '--with-secrets');
   expect(taken.err).toContain('back it up at the same time');
   expect(taken.code).toBe(0);
@@ -104,7 +104,7 @@ async function runAndLose(): Promise<DRPlanExecution> {
 
 describe('a backup', () => {
   it('restores a lost execution as a record that never runs again and can be reverted [S5.60]', async () => {
-    const lost = await runAndLose();
+    const lost = await runAndDeleteObjects();
     expect((await stat(file)).mode & 0o777).toBe(0o600);
 
     const refused = await drover('restore', file, '--yes');
@@ -140,7 +140,7 @@ describe('a backup', () => {
 
     const revert = await stack.ended(await stack.revert(copy));
     expect(revert.status).toMatchObject({ phase: 'Succeeded' });
-    expect(await site()).toBe('a');
+    expect(await readActiveSite()).toBe('a');
     const target = await stack.until(copy, ({ metadata }) => (metadata.finalizers ?? []).length === 0);
     expect(condition(target, 'FullyReverted')?.status).toBe('True');
     expect(target.metadata.annotations).toMatchObject({ [ANNOTATIONS.stamp]: lost.metadata.uid });
@@ -189,7 +189,7 @@ describe('a backup', () => {
     });
     expect(ended?.status).toMatchObject({ phase: 'Failed', reason: 'UndoFailed' });
     expect(JSON.stringify(ended?.status)).toContain('PriorStateMissing');
-    expect(await site()).toBe('b');
+    expect(await readActiveSite()).toBe('b');
   });
 
   it('requires a choice about Secrets, warns without them, and never overwrites a file', async () => {

@@ -13,10 +13,10 @@ import type { Stack } from '../support/stack.js';
 
 /** Admission is disabled here, so the tests see the bridge's own validation. */
 let stack: Stack;
-let reviewed: Stack;
+let withAdmission: Stack;
 let recorder: Recorder;
 beforeAll(async () => {
-  [stack, reviewed, recorder] = await Promise.all([
+  [stack, withAdmission, recorder] = await Promise.all([
     openStack('bad', { admission: 'disabled' }),
     openStack('bad-reviewed'),
     startRecorder(),
@@ -24,11 +24,11 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await recorder.close();
-  await Promise.all([stack.close(), reviewed.close()]);
+  await Promise.all([stack.close(), withAdmission.close()]);
 });
 
 /** Expects admission to reject an object with this message. */
-async function refused(attempt: Promise<unknown>, message: RegExp | string): Promise<void> {
+async function expectRejected(attempt: Promise<unknown>, message: RegExp | string): Promise<void> {
   const error = await attempt.then(
     () => undefined,
     (reason: unknown) => reason,
@@ -38,7 +38,7 @@ async function refused(attempt: Promise<unknown>, message: RegExp | string): Pro
   expect((error as KubeError).message).toMatch(message);
 }
 
-const settled = (kind: 'DRWorkflow' | 'DRPlan', name: string): Promise<DRWorkflow | DRPlan> =>
+const waitForPhase = (kind: 'DRWorkflow' | 'DRPlan', name: string): Promise<DRWorkflow | DRPlan> =>
   poll(
     async () => {
       const found = await stack.kube.get<DRPlan>({
@@ -54,7 +54,7 @@ const settled = (kind: 'DRWorkflow' | 'DRPlan', name: string): Promise<DRWorkflo
   );
 
 /** Converts a test title to an object name. */
-const nameOf = (title: string): string =>
+const toObjectName = (title: string): string =>
   title
     .toLowerCase()
     .replaceAll(/[^a-z]+/g, '-')
@@ -107,10 +107,10 @@ describe('a workflow', () => {
       /clusterExecutionMode.*Global, PerCluster/s,
     ],
   ])('%s is Invalid, and the message names the field [S1.4] [S1.9]', async (title, actions, message) => {
-    const name = nameOf(title);
-    await refused(reviewed.workflow(name, { actions }), message);
+    const name = toObjectName(title);
+    await expectRejected(withAdmission.workflow(name, { actions }), message);
     await stack.workflow(name, { actions });
-    const workflow = await settled('DRWorkflow', name);
+    const workflow = await waitForPhase('DRWorkflow', name);
     expect(workflow.status?.phase).toBe('Invalid');
     expect(condition(workflow, 'Ready')).toMatchObject({ status: 'False' });
     expect(condition(workflow, 'Ready')?.message).toMatch(message);
@@ -127,7 +127,7 @@ describe('a workflow', () => {
 
 describe('a plan', () => {
   beforeAll(async () => {
-    for (const into of [stack, reviewed]) {
+    for (const into of [stack, withAdmission]) {
       await into.workflow('ok', { actions: [http('a', `${recorder.url}/ok`)] });
       await into.workflow('typed', {
         parameters: [{ name: 'count', type: 'number' }],
@@ -160,7 +160,7 @@ describe('a plan', () => {
     ],
     ['that leaves a placeholder undefined', { stages: [stage('s', 'open')] }, /who/],
   ])('%s is Invalid, and the message names the field [S2.4] [S2.10]', async (title, spec, message) => {
-    const name = nameOf(title);
+    const name = toObjectName(title);
     const create = (into: Stack) =>
       into.create({
         apiVersion: API_VERSION,
@@ -168,10 +168,10 @@ describe('a plan', () => {
         metadata: { name, namespace: into.namespace },
         spec,
       });
-    await refused(create(reviewed), message);
+    await expectRejected(create(withAdmission), message);
     await create(stack);
     const plan = await poll(
-      () => settled('DRPlan', name),
+      () => waitForPhase('DRPlan', name),
       (now) => message.test(condition(now, 'Ready')?.message ?? ''),
     );
     expect(plan.status?.phase).toBe('Invalid');
@@ -179,14 +179,14 @@ describe('a plan', () => {
   });
 
   it('with an unknown workflow is admitted, because objects are applied in any order, and is Invalid', async () => {
-    await reviewed.create({
+    await withAdmission.create({
       apiVersion: API_VERSION,
       kind: 'DRPlan',
-      metadata: { name: 'early', namespace: reviewed.namespace },
+      metadata: { name: 'early', namespace: withAdmission.namespace },
       spec: { stages: [stage('s', 'nowhere')] },
     });
     const plan = await poll(
-      () => reviewed.getPlan('early'),
+      () => withAdmission.getPlan('early'),
       (now) => now.status?.phase !== undefined,
     );
     expect(plan.status?.phase).toBe('Invalid');
@@ -200,7 +200,7 @@ describe('a plan', () => {
       metadata: { name: 'follows', namespace: stack.namespace },
       spec: { stages: [stage('s', 'late')] },
     });
-    const early = await settled('DRPlan', 'follows');
+    const early = await waitForPhase('DRPlan', 'follows');
     expect(early.status?.phase).toBe('Invalid');
     await stack.workflow('late', { actions: [http('a', `${recorder.url}/late`)] });
     await poll(
@@ -223,14 +223,14 @@ describe('a plan', () => {
 
 describe('an execution', () => {
   it('of an unknown plan fails and names it', async () => {
-    await refused(reviewed.execute('nowhere'), /nowhere/);
+    await expectRejected(withAdmission.execute('nowhere'), /nowhere/);
     const ended = await stack.ended(await stack.execute('nowhere'));
     expect(ended.status).toMatchObject({ phase: 'Failed', completionTime: expect.any(String) });
     expect(ended.status?.message).toContain('nowhere');
   });
 
   it('without a required parameter fails before any action, and runs with it [S2.2]', async () => {
-    for (const into of [stack, reviewed]) {
+    for (const into of [stack, withAdmission]) {
       await into.simplePlan(
         'required',
         [
@@ -240,7 +240,7 @@ describe('an execution', () => {
         { workflow: { parameters: [{ name: 'site', required: true }] } },
       );
     }
-    await refused(reviewed.execute('required'), /site/);
+    await expectRejected(withAdmission.execute('required'), /site/);
     const failed = await stack.ended(await stack.execute('required'));
     expect(failed.status?.phase).toBe('Failed');
     expect(failed.status?.message).toContain('site');
@@ -259,7 +259,7 @@ describe('an execution', () => {
       /spec\.mode.*"install".*"Install"/s,
     );
     const reserved = { params: [{ name: 'mode', value: 'install' }] };
-    await refused(reviewed.execute('required', reserved), /reserved/);
+    await expectRejected(withAdmission.execute('required', reserved), /reserved/);
     const ended = await stack.ended(await stack.execute('required', reserved));
     expect(ended.status).toMatchObject({ phase: 'Failed', reason: 'ReservedParameter' });
   });
@@ -337,7 +337,7 @@ describe('an execution', () => {
         metadata: { name: 'theirs', namespace: stack.namespace },
       })
       .catch(() => undefined);
-    const name = nameOf(title);
+    const name = toObjectName(title);
     const restricted = reason === 'Forbidden';
     if (restricted) {
       await stack.create({

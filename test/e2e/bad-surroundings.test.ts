@@ -14,7 +14,7 @@ import { dataPaths } from '../../local/paths.js';
 import { startDetached, stopProcess } from '../../local/processes.js';
 import { freePort } from '../../runtime/free-port.js';
 import { listen } from '../../runtime/listen.js';
-import { makeAuthority, validFor } from '../../runtime/x509.js';
+import { createCertificateAuthority, validFor } from '../../runtime/x509.js';
 import { drover } from '../support/drover.js';
 import { recordServer } from '../support/leftovers.js';
 import { servers } from '../support/servers.js';
@@ -23,29 +23,29 @@ import { startTlsTemporal } from '../support/tls-temporal.js';
 import type { TlsTemporal } from '../support/tls-temporal.js';
 
 const HOUR_MS = 3_600_000;
-const PROGRAMS = ['crd-bridge', 'worker'] as const;
-const taken = createServer();
+const COMPONENTS = ['crd-bridge', 'worker'] as const;
+const portHolder = createServer();
 
 let temporal: TlsTemporal;
 let folder: string;
 beforeAll(async () => {
   temporal = await startTlsTemporal();
   folder = await mkdtemp(join(tmpdir(), 'drover-surroundings-'));
-  await listen(taken, { host: '127.0.0.1', port: 0, setting: 'test' });
+  await listen(portHolder, { host: '127.0.0.1', port: 0, setting: 'test' });
   const now = new Date();
   const past = {
     notBefore: new Date(now.getTime() - 2 * HOUR_MS),
     notAfter: new Date(now.getTime() - HOUR_MS),
   };
-  const [client, expired, stranger] = await Promise.all([
+  const [client, expired, otherCa] = await Promise.all([
     temporal.client(),
     temporal.client(past),
-    makeAuthority('stranger', validFor(now, HOUR_MS)),
+    createCertificateAuthority('stranger', validFor(now, HOUR_MS)),
   ]);
   const files = {
     ca: temporal.authority.cert,
-    'strange-ca': stranger.cert,
-    'strange-key': stranger.key,
+    'strange-ca': otherCa.cert,
+    'strange-key': otherCa.key,
     cert: client.cert,
     key: client.key,
     'expired-cert': expired.cert,
@@ -55,11 +55,11 @@ beforeAll(async () => {
 });
 afterAll(() => {
   temporal.close();
-  taken.close();
+  portHolder.close();
 });
 
 /** Returns environment variables that work here. The certificate settings are file names in the test directory. */
-const surroundings = (tls: { ca?: string; cert?: string; key?: string }): Record<string, string> => ({
+const buildEnv = (tls: { ca?: string; cert?: string; key?: string }): Record<string, string> => ({
   DROVER_KUBECONFIG: servers.kubeconfig,
   DROVER_SEAL_RING: dataPaths(servers.dataDir).sealRing,
   TEMPORAL_ADDRESS: temporal.address,
@@ -71,12 +71,12 @@ const surroundings = (tls: { ca?: string; cert?: string; key?: string }): Record
 const GOOD = { ca: 'ca', cert: 'cert', key: 'key' };
 
 /** Runs a component until it exits. */
-async function ended(
-  program: (typeof PROGRAMS)[number],
+async function runUntilExit(
+  component: (typeof COMPONENTS)[number],
   env: Record<string, string>,
-): Promise<{ code: number | null; said: string }> {
+): Promise<{ code: number | null; message: string }> {
   const health = { DROVER_HEALTH_PORT: String(await freePort()) };
-  const child = spawn(process.execPath, [`dist/programs/${program}.js`], {
+  const child = spawn(process.execPath, [`dist/programs/${component}.js`], {
     stdio: ['ignore', 'pipe', 'inherit'],
     env: { PATH: process.env.PATH, ...health, ...env },
   });
@@ -84,53 +84,53 @@ async function ended(
   child.stdout.on('data', (chunk: Buffer) => (out += chunk.toString()));
   const code = await new Promise<number | null>((resolve) => child.once('close', resolve));
   const last = out.trim().split('\n').at(-1) ?? '';
-  return { code, said: (JSON.parse(last) as { msg: string }).msg };
+  return { code, message: (JSON.parse(last) as { msg: string }).msg };
 }
 
 describe('the bridge and the worker exit with a clear message', () => {
   it.each<[string, () => Record<string, string>, RegExp]>([
     [
       'if the Temporal namespace does not exist',
-      () => ({ ...surroundings(GOOD), TEMPORAL_NAMESPACE: 'nowhere' }),
+      () => ({ ...buildEnv(GOOD), TEMPORAL_NAMESPACE: 'nowhere' }),
       /Temporal at localhost:\d+ has no namespace "nowhere": create it \("temporal operator namespace create --namespace nowhere"\), or set TEMPORAL_NAMESPACE/,
     ],
     [
       'with the CA of another Temporal',
-      () => surroundings({ ...GOOD, ca: 'strange-ca' }),
+      () => buildEnv({ ...GOOD, ca: 'strange-ca' }),
       /Temporal at localhost:\d+ cannot be reached: .*signed by an untrusted CA: set TEMPORAL_TLS_SERVER_CA_CERT_PATH/,
     ],
     [
       'without a client certificate',
-      () => surroundings({ ca: 'ca' }),
+      () => buildEnv({ ca: 'ca' }),
       /cannot be reached: the server requires a client certificate: set TEMPORAL_TLS_CLIENT_CERT_PATH/,
     ],
     [
       'with a client certificate that does not match its key',
-      () => surroundings({ ...GOOD, key: 'strange-key' }),
+      () => buildEnv({ ...GOOD, key: 'strange-key' }),
       /Temporal client certificate \(.*\/cert\) does not match the Temporal client key \(.*strange-key\): provide/,
     ],
     [
       'with a client certificate that has expired',
-      () => surroundings({ ...GOOD, cert: 'expired-cert', key: 'expired-key' }),
+      () => buildEnv({ ...GOOD, cert: 'expired-cert', key: 'expired-key' }),
       /Temporal client certificate \(.*expired-cert\) expired on .*: renew it/,
     ],
     [
       'if the connection to Temporal is refused',
-      () => ({ ...surroundings({}), TEMPORAL_ADDRESS: 'localhost:1' }),
+      () => ({ ...buildEnv({}), TEMPORAL_ADDRESS: 'localhost:1' }),
       /Temporal at localhost:1 cannot be reached: connection to localhost:1 refused: check TEMPORAL_ADDRESS/,
     ],
     [
       'if the metrics port is in use',
       () => ({
-        ...surroundings(GOOD),
-        DROVER_METRICS_PORT: String((taken.address() as AddressInfo).port),
+        ...buildEnv(GOOD),
+        DROVER_METRICS_PORT: String((portHolder.address() as AddressInfo).port),
       }),
       /127\.0\.0\.1:\d+ \(--health-port or --metrics-port\) is already in use: stop the process that listens on it, or set another port/,
     ],
   ])('%s', async (_, env, message) => {
-    for (const end of await Promise.all(PROGRAMS.map((program) => ended(program, env())))) {
-      expect(end.said).toMatch(message);
-      expect(end.said).toMatch(/^(bridge|worker) cannot continue: /);
+    for (const end of await Promise.all(COMPONENTS.map((component) => runUntilExit(component, env())))) {
+      expect(end.message).toMatch(message);
+      expect(end.message).toMatch(/^(bridge|worker) cannot continue: /);
       expect(end.code).toBe(1);
     }
   });
@@ -141,7 +141,7 @@ describe('the bridge and the worker exit with a clear message', () => {
       name: 'worker',
       command: process.execPath,
       args: ['dist/programs/worker.js'],
-      env: { ...surroundings(GOOD), DROVER_HEALTH_PORT: String(port) },
+      env: { ...buildEnv(GOOD), DROVER_HEALTH_PORT: String(port) },
       log: join(folder, 'worker.log'),
     });
     await recordServer(folder, 'worker', worker);
@@ -150,11 +150,11 @@ describe('the bridge and the worker exit with a clear message', () => {
         const { body } = await request(`http://127.0.0.1:${port}/readyz`);
         return body.text();
       };
-      const said = await poll(
+      const response = await poll(
         () => ready().catch(String),
         (text) => text === 'ok\n',
       );
-      expect(said).toBe('ok\n');
+      expect(response).toBe('ok\n');
     } finally {
       await stopProcess(worker, 0);
     }

@@ -45,7 +45,7 @@ const cli = async (...args: string[]): Promise<unknown> =>
   ]);
 
 /** Starts a run whose first action waits for an HTTP response. */
-async function waiting(name: string): Promise<DRPlanExecution> {
+async function startWaitingRun(name: string): Promise<DRPlanExecution> {
   await stack.simplePlan(name, [
     http('slow', `${recorder.url}/${name}?delay=20000`, {
       rollback: { http: { url: `${recorder.url}/${name}-undo`, method: 'POST' } },
@@ -108,7 +108,7 @@ describe('cancel', () => {
     ],
   ])('by %s stops the running call and is recorded in status [S5.30]', async (how, via, cancel) => {
     const name = how.replaceAll(' ', '-');
-    const execution = await waiting(name);
+    const execution = await startWaitingRun(name);
     const begun = Date.now();
     await cancel(execution);
     const ended = await stack.ended(execution);
@@ -129,7 +129,7 @@ describe('cancel', () => {
   });
 
   it('leaves a run that can be reverted [S5.32]', async () => {
-    const execution = await waiting('cancel-revert');
+    const execution = await startWaitingRun('cancel-revert');
     await annotate(execution);
     await stack.ended(execution);
     const revert = await stack.ended(await stack.revert(execution));
@@ -166,7 +166,7 @@ describe('cancel', () => {
 
 describe('delete', () => {
   it('of a running execution cancels it, unlocks the plan and keeps the history entry [S5.23]', async () => {
-    const execution = await waiting('delete');
+    const execution = await startWaitingRun('delete');
     const key = {
       apiVersion: API_VERSION,
       kind: 'DRPlanExecution',

@@ -23,13 +23,13 @@ afterAll(async () => {
   await stack.close();
 });
 
-interface Ended {
+interface CliResult {
   code: number | null;
   out: string;
   err: string;
 }
 
-function drover(...args: string[]): { ended: Promise<Ended>; interrupt: () => void } {
+function drover(...args: string[]): { ended: Promise<CliResult>; interrupt: () => void } {
   const child = spawn(process.execPath, ['bin/drover.js', ...args, '--data-dir', servers.dataDir], {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: { ...process.env, NO_COLOR: '1', KUBECONFIG: '/nowhere' },
@@ -57,8 +57,8 @@ describe('drover', () => {
     let execution = '';
     for (const line of lines) {
       const words = line.replace('hello-x7k2p', execution).split(' ');
-      const asks = ['run', 'revert'].includes(words[0] ?? '');
-      const ended = await drover(...inNamespace(...words, ...(asks ? ['--yes'] : []))).ended;
+      const needsConfirmation = ['run', 'revert'].includes(words[0] ?? '');
+      const ended = await drover(...inNamespace(...words, ...(needsConfirmation ? ['--yes'] : []))).ended;
       expect(ended.code, `${line}: ${ended.err}`).toBe(0);
       if (words[0] === 'describe') expect(ended.out).toMatch(/Succeeded[^]*say-hello/);
       execution = /\bhello-[a-z0-9]{5}\b/.exec(ended.out + ended.err)?.[0] ?? execution;

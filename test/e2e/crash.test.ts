@@ -4,7 +4,7 @@
  */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { DRPlanExecution } from '../../api/plan/types.js';
-import { heal, kill, mend } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { http, openStack, poll } from '../support/stack.js';
@@ -12,23 +12,23 @@ import type { Stack } from '../support/stack.js';
 
 let stack: Stack;
 /** Admission is disabled here, so executions can be created without the bridge. */
-let unreviewed: Stack;
+let withoutAdmission: Stack;
 let recorder: Recorder;
 beforeAll(async () => {
-  [stack, unreviewed, recorder] = await Promise.all([
+  [stack, withoutAdmission, recorder] = await Promise.all([
     openStack('crash'),
     openStack('crash-unreviewed', { admission: 'disabled' }),
     startRecorder(),
   ]);
 });
-afterEach(mend);
+afterEach(repairStack);
 afterAll(async () => {
   await recorder.close();
-  await Promise.all([stack.close(), unreviewed.close()]);
+  await Promise.all([stack.close(), withoutAdmission.close()]);
 });
 
 /** Starts a run of three stages with three slow actions each. */
-async function nine(name: string, delayMs: number): Promise<DRPlanExecution> {
+async function startNineActions(name: string, delayMs: number): Promise<DRPlanExecution> {
   for (const stage of [1, 2, 3]) {
     await stack.workflow(`${name}-${stage}`, {
       actions: [1, 2, 3].map((action) =>
@@ -45,7 +45,7 @@ async function nine(name: string, delayMs: number): Promise<DRPlanExecution> {
   return stack.execute(name);
 }
 
-function expectOnce(name: string): void {
+function expectEachEffectOnce(name: string): void {
   for (const stage of [1, 2, 3]) {
     for (const action of [1, 2, 3])
       expect(recorder.effects(`/${name}/s${stage}a${action}`), `s${stage}a${action}`).toBe(1);
@@ -54,7 +54,7 @@ function expectOnce(name: string): void {
 
 describe('a run', () => {
   it('continues while the bridge is down, and status catches up [S5.53]', async () => {
-    const execution = await nine('bridge', 400);
+    const execution = await startNineActions('bridge', 400);
     await poll(
       () => Promise.resolve(recorder.requests.length),
       (count) => count >= 2,
@@ -64,15 +64,15 @@ describe('a run', () => {
       () => Promise.resolve(recorder.of('/bridge/s3a3').length),
       (count) => count >= 1,
     );
-    await heal();
+    await restartDeadComponents();
     const ended = await stack.ended(execution);
     expect(ended.status?.phase).toBe('Succeeded');
     expect(ended.status?.summary).toMatchObject({ completedStages: 3, completedWorkflows: 3 });
-    expectOnce('bridge');
+    expectEachEffectOnce('bridge');
   });
 
   it('continues while the API server is down, and status catches up [S5.53]', async () => {
-    const execution = await nine('hub', 400);
+    const execution = await startNineActions('hub', 400);
     await poll(
       () => Promise.resolve(recorder.of('/hub/s1a2').length),
       (count) => count >= 1,
@@ -82,11 +82,11 @@ describe('a run', () => {
       () => Promise.resolve(recorder.of('/hub/s2a1').length),
       (count) => count >= 1,
     );
-    await heal();
+    await restartDeadComponents();
     const ended = await stack.ended(execution);
     expect(ended.status?.phase).toBe('Succeeded');
     expect(ended.status?.summary).toMatchObject({ completedStages: 3, completedWorkflows: 3 });
-    expectOnce('hub');
+    expectEachEffectOnce('hub');
     expect((await stack.getPlan('hub')).status).toMatchObject({ phase: 'Executed' });
   });
 
@@ -112,7 +112,7 @@ describe('a run', () => {
         () => Promise.resolve(recorder.of('/crash-inner-last').length),
         (count) => count >= 1,
       );
-      await heal();
+      await restartDeadComponents();
       expect((await stack.ended(execution)).status?.phase).toBe('Succeeded');
       expect((await stack.getPlan('crash-inner')).status?.executionHistory).toHaveLength(1);
       for (const path of ['/crash-inner', '/crash-inner-last', '/crash-outer-after'])
@@ -121,25 +121,25 @@ describe('a run', () => {
   );
 
   it('created while the bridge is down starts when it restarts [S5.53]', { tags: ['nightly'] }, async () => {
-    await unreviewed.simplePlan('later', [http('a', `${recorder.url}/later`)]);
+    await withoutAdmission.simplePlan('later', [http('a', `${recorder.url}/later`)]);
     await kill('bridge');
-    const execution = await unreviewed.execute('later');
-    await heal();
-    expect((await unreviewed.ended(execution)).status?.phase).toBe('Succeeded');
+    const execution = await withoutAdmission.execute('later');
+    await restartDeadComponents();
+    expect((await withoutAdmission.ended(execution)).status?.phase).toBe('Succeeded');
     expect(recorder.of('/later')).toHaveLength(1);
   });
 
   it('resumes after the worker is killed, and repeats no completed action [S5.53]', async () => {
-    const execution = await nine('worker', 700);
+    const execution = await startNineActions('worker', 700);
     await poll(
       () => Promise.resolve(recorder.of('/worker/s2a1').length),
       (count) => count >= 1,
     );
     await kill('worker');
-    await heal();
+    await restartDeadComponents();
     const ended = await stack.ended(execution);
     expect(ended.status?.phase).toBe('Succeeded');
-    expectOnce('worker');
+    expectEachEffectOnce('worker');
     // Only the in-flight call may have been sent again, with the same key.
     expect(
       recorder.requests.filter((request) => request.path.startsWith('/worker/')).length,
@@ -150,7 +150,7 @@ describe('a run', () => {
     'survives kills of bridge and worker at ten random moments [S5.53]',
     { tags: ['nightly'], timeout: 240_000 },
     async () => {
-      const execution = await nine('chaos', 300);
+      const execution = await startNineActions('chaos', 300);
       for (let round = 0; round < 10; round += 1) {
         await new Promise((resolve) => setTimeout(resolve, Math.random() * 1500));
         await kill(
@@ -160,11 +160,11 @@ describe('a run', () => {
               ? (['worker'] as const)
               : (['bridge'] as const)),
         );
-        await heal();
+        await restartDeadComponents();
       }
       const ended = await stack.ended(execution, 90_000);
       expect(ended.status?.phase).toBe('Succeeded');
-      expectOnce('chaos');
+      expectEachEffectOnce('chaos');
       expect((await stack.getPlan('chaos')).status?.currentExecution).toBeUndefined();
     },
   );

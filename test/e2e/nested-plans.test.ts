@@ -43,7 +43,7 @@ const refOf = (execution: DRPlanExecution, action = 0) =>
   actionAt(execution, 0, 0, action)?.outputs?.planExecutionRef;
 
 /** Returns the nested execution once the action's status refers to it. */
-async function childOf(parent: DRPlanExecution, action = 0): Promise<DRPlanExecution> {
+async function waitForChild(parent: DRPlanExecution, action = 0): Promise<DRPlanExecution> {
   const seen = await stack.until(parent, (now) => refOf(now, action) !== undefined);
   return stack.get({ metadata: { name: refOf(seen, action)?.name ?? '' } } as DRPlanExecution);
 }
@@ -55,39 +55,39 @@ const cancel = (execution: DRPlanExecution) =>
   );
 
 /** Creates an inner plan with these actions and an outer plan that runs it. Their names share a prefix. */
-async function twoPlans(inner: Action[], action: Partial<Action> = {}, after: Action[] = []) {
-  const stem = unique('p');
-  await stack.simplePlan(`${stem}-inner`, inner);
-  await stack.simplePlan(`${stem}-outer`, [nested('inner', { name: `${stem}-inner` }, action), ...after]);
-  return { stem, inner: `${stem}-inner`, outer: `${stem}-outer` };
+async function createNestedPlans(inner: Action[], action: Partial<Action> = {}, after: Action[] = []) {
+  const prefix = unique('p');
+  await stack.simplePlan(`${prefix}-inner`, inner);
+  await stack.simplePlan(`${prefix}-outer`, [nested('inner', { name: `${prefix}-inner` }, action), ...after]);
+  return { stem: prefix, inner: `${prefix}-inner`, outer: `${prefix}-outer` };
 }
 const slow = (path: string, more: Partial<Action> = {}) => call('slow', `${path}?delay=20000`, more);
 
 describe('a nested plan', () => {
   it("runs in its own execution, with the parent's requester and parameters, and is reverted with the parent [S3.58]", async () => {
-    const stem = unique('ok');
+    const prefix = unique('ok');
     await stack.simplePlan(
-      `${stem}-inner`,
+      `${prefix}-inner`,
       [
-        call('call', `${stem}-{{ .params.site }}`),
+        call('call', `${prefix}-{{ .params.site }}`),
         { name: 'settle', type: 'Wait', wait: { duration: '10ms' } },
       ],
       { workflow: { parameters: [{ name: 'site' }] } },
     );
     await stack.simplePlan(
-      `${stem}-outer`,
+      `${prefix}-outer`,
       [
         nested('inner', {
           name: '{{ .params.which }}-inner',
           params: [{ name: 'site', value: 'to-{{ .params.site }}' }],
         }),
-        call('after', `${stem}-after/{{ .outputs.inner.planExecutionRef.name }}`),
+        call('after', `${prefix}-after/{{ .outputs.inner.planExecutionRef.name }}`),
       ],
       {
         plan: {
           globalParams: [
             { name: 'site', value: 'b' },
-            { name: 'which', value: stem },
+            { name: 'which', value: prefix },
           ],
         },
       },
@@ -95,12 +95,12 @@ describe('a nested plan', () => {
     const outer = await stack.kube.as({ user: 'alice', groups: ['system:masters'] }).create<DRPlanExecution>({
       apiVersion: API_VERSION,
       kind: 'DRPlanExecution',
-      metadata: { name: `${stem}-run`, namespace: stack.namespace },
-      spec: { planRef: `${stem}-outer`, operationType: 'Execute', runMode: 'Drill' },
+      metadata: { name: `${prefix}-run`, namespace: stack.namespace },
+      spec: { planRef: `${prefix}-outer`, operationType: 'Execute', runMode: 'Drill' },
     });
     const ended = await stack.ended(outer);
     expect(ended.status?.phase).toBe('Succeeded');
-    const child = await childOf(ended);
+    const child = await waitForChild(ended);
     expect(child.metadata.name.length).toBeLessThanOrEqual(63);
     expect(child).toMatchObject({
       metadata: {
@@ -109,7 +109,7 @@ describe('a nested plan', () => {
         annotations: { [ANNOTATIONS.requestedBy]: 'alice' },
       },
       spec: {
-        planRef: `${stem}-inner`,
+        planRef: `${prefix}-inner`,
         operationType: 'Execute',
         runMode: 'Drill',
         params: [{ name: 'site', value: 'to-b' }],
@@ -118,41 +118,41 @@ describe('a nested plan', () => {
     });
     expect(actionAt(ended, 0, 0, 0)).toMatchObject({
       phase: 'Succeeded',
-      message: `execution "${child.metadata.name}" of plan "${stem}-inner" succeeded`,
-      outputs: { planExecutionRef: { uid: child.metadata.uid, phase: 'Succeeded', plan: `${stem}-inner` } },
+      message: `execution "${child.metadata.name}" of plan "${prefix}-inner" succeeded`,
+      outputs: { planExecutionRef: { uid: child.metadata.uid, phase: 'Succeeded', plan: `${prefix}-inner` } },
     });
-    expect(recorder.effects(`/${stem}-to-b`)).toBe(1);
-    expect(recorder.of(`/${stem}-after/${child.metadata.name}`)).toHaveLength(1);
-    expect((await stack.getPlan(`${stem}-inner`)).status?.phase).toBe('Executed');
+    expect(recorder.effects(`/${prefix}-to-b`)).toBe(1);
+    expect(recorder.of(`/${prefix}-after/${child.metadata.name}`)).toHaveLength(1);
+    expect((await stack.getPlan(`${prefix}-inner`)).status?.phase).toBe('Executed');
 
     const revert = await stack.ended(await stack.revert(ended));
     expect(revert.status).toMatchObject({ phase: 'Succeeded' });
     expect(condition(revert, 'FullyReverted')?.status).toBe('True');
-    const undo = await childOf(revert);
+    const undo = await waitForChild(revert);
     expect(undo).toMatchObject({
       metadata: { ownerReferences: [{ uid: revert.metadata.uid }] },
       spec: { operationType: 'Revert', revertExecutionRef: child.metadata.name },
       status: { phase: 'Succeeded' },
     });
-    expect(recorder.effects(`/${stem}-to-b-undo`)).toBe(1);
-    expect((await stack.getPlan(`${stem}-inner`)).status?.phase).toBe('Ready');
+    expect(recorder.effects(`/${prefix}-to-b-undo`)).toBe(1);
+    expect((await stack.getPlan(`${prefix}-inner`)).status?.phase).toBe('Ready');
     // Newest first: the action after the nested plan is undone before it.
     const undone = recorder.requests.map(({ path }) => path).filter((path) => path.endsWith('-undo'));
-    expect(undone).toEqual([`/${stem}-after/${child.metadata.name}-undo`, `/${stem}-to-b-undo`]);
+    expect(undone).toEqual([`/${prefix}-after/${child.metadata.name}-undo`, `/${prefix}-to-b-undo`]);
   });
 
   it('fails the parent with the reason and a describe command, and its changes can be reverted', async () => {
-    const { stem, outer } = await twoPlans([
+    const { stem: prefix, outer } = await createNestedPlans([
       call('done', 'nested-done'),
       call('bad', 'nested-bad?status=400'),
     ]);
     const ended = await stack.ended(await stack.execute(outer));
-    const child = await childOf(ended);
+    const child = await waitForChild(ended);
     expect(ended.status?.phase).toBe('Failed');
     expect(actionAt(ended, 0, 0, 0)).toMatchObject({ phase: 'Failed', reason: 'PlanFailed', effect: 'Done' });
     const message = actionAt(ended, 0, 0, 0)?.message ?? '';
     expect(message).toContain(
-      `execution "${child.metadata.name}" of plan "${stem}-inner" failed: StageFailed`,
+      `execution "${child.metadata.name}" of plan "${prefix}-inner" failed: StageFailed`,
     );
     expect(message).toContain(`drover describe ${child.metadata.name} -n ${stack.namespace}`);
     const revert = await stack.ended(await stack.revert(ended));
@@ -161,7 +161,7 @@ describe('a nested plan', () => {
   });
 
   it('that is in use fails the action, and changes nothing', async () => {
-    const { inner, outer } = await twoPlans([slow('busy')]);
+    const { inner, outer } = await createNestedPlans([slow('busy')]);
     const holder = await stack.execute(inner);
     await stack.until(holder, (now) => now.status?.phase === 'Running');
     const ended = await stack.ended(await stack.execute(outer));
@@ -171,48 +171,48 @@ describe('a nested plan', () => {
   });
 
   it('is undone by onFailure: Rollback too', async () => {
-    const stem = unique('back');
-    await stack.simplePlan(`${stem}-inner`, [call('call', `${stem}`)]);
+    const prefix = unique('back');
+    await stack.simplePlan(`${prefix}-inner`, [call('call', `${prefix}`)]);
     await stack.simplePlan(
-      `${stem}-outer`,
-      [nested('inner', { name: `${stem}-inner` }), call('bad', `${stem}-bad?status=400`)],
+      `${prefix}-outer`,
+      [nested('inner', { name: `${prefix}-inner` }), call('bad', `${prefix}-bad?status=400`)],
       { plan: { onFailure: 'Rollback' } },
     );
-    const ended = await stack.ended(await stack.execute(`${stem}-outer`));
+    const ended = await stack.ended(await stack.execute(`${prefix}-outer`));
     expect(condition(ended, 'RolledBack')).toMatchObject({ status: 'True' });
-    expect(recorder.effects(`/${stem}-undo`)).toBe(1);
-    expect((await stack.getPlan(`${stem}-inner`)).status?.phase).toBe('Ready');
+    expect(recorder.effects(`/${prefix}-undo`)).toBe(1);
+    expect((await stack.getPlan(`${prefix}-inner`)).status?.phase).toBe('Ready');
   });
 
   it('can be the rollback of another action', async () => {
-    const stem = unique('by');
-    await stack.simplePlan(`${stem}-inner`, [call('call', `${stem}-inner`)]);
-    await stack.simplePlan(`${stem}-outer`, [
-      call('call', stem, { rollback: { type: 'Plan', plan: { name: `${stem}-inner` } } }),
+    const prefix = unique('by');
+    await stack.simplePlan(`${prefix}-inner`, [call('call', `${prefix}-inner`)]);
+    await stack.simplePlan(`${prefix}-outer`, [
+      call('call', prefix, { rollback: { type: 'Plan', plan: { name: `${prefix}-inner` } } }),
     ]);
-    const ended = await stack.ended(await stack.execute(`${stem}-outer`));
+    const ended = await stack.ended(await stack.execute(`${prefix}-outer`));
     const revert = await stack.ended(await stack.revert(ended));
     expect(revert.status).toMatchObject({ phase: 'Succeeded' });
-    expect(recorder.effects(`/${stem}-inner`)).toBe(1);
-    expect(await childOf(revert)).toMatchObject({ spec: { operationType: 'Execute' } });
+    expect(recorder.effects(`/${prefix}-inner`)).toBe(1);
+    expect(await waitForChild(revert)).toMatchObject({ spec: { operationType: 'Execute' } });
   });
 });
 
 it('a nested plan can be a rollback hook, and runs once per revert', async () => {
-  const stem = unique('hook');
-  await stack.simplePlan(`${stem}-inner`, [call('call', `${stem}-inner`)]);
-  await stack.simplePlan(`${stem}-outer`, [
-    call('call', stem),
-    nested('before', { name: `${stem}-inner` }, { hookType: 'pre-rollback' }),
+  const prefix = unique('hook');
+  await stack.simplePlan(`${prefix}-inner`, [call('call', `${prefix}-inner`)]);
+  await stack.simplePlan(`${prefix}-outer`, [
+    call('call', prefix),
+    nested('before', { name: `${prefix}-inner` }, { hookType: 'pre-rollback' }),
   ]);
   for (const times of [1, 2]) {
-    const ended = await stack.ended(await stack.execute(`${stem}-outer`));
+    const ended = await stack.ended(await stack.execute(`${prefix}-outer`));
     expect(actionAt(ended, 0, 0, 1)).toMatchObject({ phase: 'Skipped', reason: 'OtherMode' });
     const revert = await stack.ended(await stack.revert(ended));
     expect(revert.status).toMatchObject({ phase: 'Succeeded' });
-    expect(recorder.effects(`/${stem}-inner`)).toBe(times);
-    expect(recorder.effects(`/${stem}-undo`)).toBe(times);
-    const hook = await childOf(revert, 1);
+    expect(recorder.effects(`/${prefix}-inner`)).toBe(times);
+    expect(recorder.effects(`/${prefix}-undo`)).toBe(times);
+    const hook = await waitForChild(revert, 1);
     expect(hook).toMatchObject({
       metadata: { ownerReferences: [{ uid: revert.metadata.uid }] },
       spec: { operationType: 'Execute', mode: 'Rollback' },
@@ -223,9 +223,9 @@ it('a nested plan can be a rollback hook, and runs once per revert', async () =>
 describe('a running nested plan', () => {
   const running = async (action: Partial<Action> = {}) => {
     const path = unique('stop');
-    const plans = await twoPlans([call('first', `${path}-first`), slow(path)], action);
+    const plans = await createNestedPlans([call('first', `${path}-first`), slow(path)], action);
     const outer = await stack.execute(plans.outer);
-    const child = await childOf(outer);
+    const child = await waitForChild(outer);
     await poll(
       () => Promise.resolve(recorder.of(`/${path}`).length),
       (count) => count === 1,
@@ -261,22 +261,22 @@ describe('a running nested plan', () => {
   });
 
   it('continues its rollback when the parent is cancelled, until the cancellation is forced [S3.58]', async () => {
-    const stem = unique('force');
+    const prefix = unique('force');
     await stack.simplePlan(
-      `${stem}-inner`,
+      `${prefix}-inner`,
       [
-        call('done', `${stem}-done`, {
-          rollback: { http: { url: `${recorder.url}/${stem}-undo?delay=60000`, method: 'POST' } },
+        call('done', `${prefix}-done`, {
+          rollback: { http: { url: `${recorder.url}/${prefix}-undo?delay=60000`, method: 'POST' } },
         }),
-        call('bad', `${stem}-bad?status=400`),
+        call('bad', `${prefix}-bad?status=400`),
       ],
       { plan: { onFailure: 'Rollback' } },
     );
-    await stack.simplePlan(`${stem}-outer`, [nested('inner', { name: `${stem}-inner` })]);
-    const outer = await stack.execute(`${stem}-outer`);
-    const child = await childOf(outer);
+    await stack.simplePlan(`${prefix}-outer`, [nested('inner', { name: `${prefix}-inner` })]);
+    const outer = await stack.execute(`${prefix}-outer`);
+    const child = await waitForChild(outer);
     await poll(
-      () => Promise.resolve(recorder.of(`/${stem}-undo`).length),
+      () => Promise.resolve(recorder.of(`/${prefix}-undo`).length),
       (count) => count > 0,
       60_000,
     );
@@ -322,9 +322,9 @@ describe('a running nested plan', () => {
   });
 
   it('that was reverted manually is not undone again', async () => {
-    const { outer } = await twoPlans([call('first', 'by-hand')]);
+    const { outer } = await createNestedPlans([call('first', 'by-hand')]);
     const ended = await stack.ended(await stack.execute(outer));
-    await stack.ended(await stack.revert(await childOf(ended)));
+    await stack.ended(await stack.revert(await waitForChild(ended)));
     const revert = await stack.ended(await stack.revert(ended));
     expect(actionAt(revert, 0, 0, 0)).toMatchObject({ phase: 'Skipped', reason: 'AlreadyUndone' });
     expect(condition(revert, 'FullyReverted')?.status).toBe('True');
@@ -348,16 +348,16 @@ describe('chains of nested plans', () => {
     );
 
   it('are Invalid until the nested plan exists, and block its deletion', async () => {
-    const stem = unique('late');
-    await chain(`${stem}-a`, `${stem}-b`);
-    await create(`${stem}-a`);
-    const before = await ready(`${stem}-a`, 'False');
+    const prefix = unique('late');
+    await chain(`${prefix}-a`, `${prefix}-b`);
+    await create(`${prefix}-a`);
+    const before = await ready(`${prefix}-a`, 'False');
     expect(condition(before, 'Ready')).toMatchObject({ reason: 'NestedPlanNotFound' });
-    await stack.simplePlan(`${stem}-b`, [call('call', stem)]);
-    await ready(`${stem}-a`, 'True');
-    const key = { apiVersion: API_VERSION, kind: 'DRPlan', namespace: stack.namespace, name: `${stem}-b` };
-    await expect(stack.kube.delete(key)).rejects.toThrow(`is run by an action of DRPlan "${stem}-a"`);
-    await stack.kube.delete({ ...key, name: `${stem}-a` });
+    await stack.simplePlan(`${prefix}-b`, [call('call', prefix)]);
+    await ready(`${prefix}-a`, 'True');
+    const key = { apiVersion: API_VERSION, kind: 'DRPlan', namespace: stack.namespace, name: `${prefix}-b` };
+    await expect(stack.kube.delete(key)).rejects.toThrow(`is run by an action of DRPlan "${prefix}-a"`);
+    await stack.kube.delete({ ...key, name: `${prefix}-a` });
     await poll(
       () => stack.kube.delete(key).catch((error: unknown) => error),
       (result) => result === true,
@@ -365,46 +365,46 @@ describe('chains of nested plans', () => {
   });
 
   it('are rejected if they form a cycle, and become Invalid if a workflow change creates one [S3.58]', async () => {
-    const stem = unique('ring');
-    await stack.simplePlan(`${stem}-c`, [call('call', stem)]);
-    await chain(`${stem}-b`, `${stem}-c`);
-    await create(`${stem}-b`);
-    await ready(`${stem}-b`, 'True');
-    await chain(`${stem}-a`, `${stem}-b`);
-    await create(`${stem}-a`);
-    await ready(`${stem}-a`, 'True');
-    await chain(`${stem}-back`, `${stem}-a`);
-    await expect(create(`${stem}-d`, `${stem}-back`)).resolves.toBeDefined();
+    const prefix = unique('ring');
+    await stack.simplePlan(`${prefix}-c`, [call('call', prefix)]);
+    await chain(`${prefix}-b`, `${prefix}-c`);
+    await create(`${prefix}-b`);
+    await ready(`${prefix}-b`, 'True');
+    await chain(`${prefix}-a`, `${prefix}-b`);
+    await create(`${prefix}-a`);
+    await ready(`${prefix}-a`, 'True');
+    await chain(`${prefix}-back`, `${prefix}-a`);
+    await expect(create(`${prefix}-d`, `${prefix}-back`)).resolves.toBeDefined();
     const workflow = {
       apiVersion: API_VERSION,
       kind: 'DRWorkflow',
       namespace: stack.namespace,
-      name: `${stem}-c`,
+      name: `${prefix}-c`,
     };
-    const actions = [nested('next', { name: `${stem}-a` })];
+    const actions = [nested('next', { name: `${prefix}-a` })];
     await stack.kube.patch(workflow, { spec: { actions } }, { kind: 'merge' });
     for (const name of ['a', 'b', 'c']) {
-      const plan = await ready(`${stem}-${name}`, 'False');
+      const plan = await ready(`${prefix}-${name}`, 'False');
       expect(condition(plan, 'Ready')).toMatchObject({ reason: 'PlanCycle' });
     }
-    expect(condition(await stack.getPlan(`${stem}-a`), 'Ready')?.message).toContain(
-      `${stem}-a → ${stem}-b → ${stem}-c → ${stem}-a`,
+    expect(condition(await stack.getPlan(`${prefix}-a`), 'Ready')?.message).toContain(
+      `${prefix}-a → ${prefix}-b → ${prefix}-c → ${prefix}-a`,
     );
-    await expect(create(`${stem}-c2`, `${stem}-c`)).rejects.toThrow('a plan cannot contain itself');
-    await stack.kube.patch(workflow, { spec: { actions: [call('call', stem)] } }, { kind: 'merge' });
-    for (const name of ['a', 'b', 'c']) await ready(`${stem}-${name}`, 'True');
+    await expect(create(`${prefix}-c2`, `${prefix}-c`)).rejects.toThrow('a plan cannot contain itself');
+    await stack.kube.patch(workflow, { spec: { actions: [call('call', prefix)] } }, { kind: 'merge' });
+    for (const name of ['a', 'b', 'c']) await ready(`${prefix}-${name}`, 'True');
   });
 
   it(
     'run five levels deep but not six, even with names from parameters [S3.58]',
     { tags: ['nightly'] },
     async () => {
-      const stem = unique('deep');
+      const prefix = unique('deep');
       const levels = [0, 1, 2, 3, 4, 5, 6];
       // The name comes from an execution parameter, so the depth is known only at run time.
       for (const level of levels.slice(0, -1)) {
         await stack.simplePlan(
-          `${stem}-${level}`,
+          `${prefix}-${level}`,
           [
             nested('next', {
               name: '{{ .params.stem }}-' + String(level + 1),
@@ -414,26 +414,28 @@ describe('chains of nested plans', () => {
           { workflow: { parameters: [{ name: 'stem' }] } },
         );
       }
-      await stack.simplePlan(`${stem}-6`, [call('call', stem)], {
+      await stack.simplePlan(`${prefix}-6`, [call('call', prefix)], {
         workflow: { parameters: [{ name: 'stem' }] },
       });
-      const params = [{ name: 'stem', value: stem }];
-      const fits = await stack.ended(await stack.execute(`${stem}-1`, { params }));
+      const params = [{ name: 'stem', value: prefix }];
+      const fits = await stack.ended(await stack.execute(`${prefix}-1`, { params }));
       expect(fits.status?.phase).toBe('Succeeded');
       await stack.ended(await stack.revert(fits));
-      const deep = await stack.ended(await stack.execute(`${stem}-0`, { params }));
+      const deep = await stack.ended(await stack.execute(`${prefix}-0`, { params }));
       expect(deep.status?.phase).toBe('Failed');
       expect(deep.status?.message).toContain('at most 5 are allowed');
-      expect(recorder.effects(`/${stem}`)).toBe(1);
+      expect(recorder.effects(`/${prefix}`)).toBe(1);
     },
   );
 
   it('fail if a parameter refers back to a running plan', async () => {
-    const stem = unique('loop');
-    await stack.simplePlan(stem, [nested('self', { name: '{{ .params.next }}' })], {
+    const prefix = unique('loop');
+    await stack.simplePlan(prefix, [nested('self', { name: '{{ .params.next }}' })], {
       workflow: { parameters: [{ name: 'next' }] },
     });
-    const ended = await stack.ended(await stack.execute(stem, { params: [{ name: 'next', value: stem }] }));
+    const ended = await stack.ended(
+      await stack.execute(prefix, { params: [{ name: 'next', value: prefix }] }),
+    );
     expect(actionAt(ended, 0, 0, 0)).toMatchObject({ phase: 'Failed', reason: 'PlanCycle', effect: 'None' });
   });
 });

@@ -8,10 +8,10 @@ import type { Recorder } from '../support/recorder.js';
 
 let stack: Stack;
 /** Admission is disabled here, for cases that it would reject before the bridge sees them. */
-let unreviewed: Stack;
+let withoutAdmission: Stack;
 let recorder: Recorder;
 beforeAll(async () => {
-  [stack, unreviewed, recorder] = await Promise.all([
+  [stack, withoutAdmission, recorder] = await Promise.all([
     openStack('run'),
     openStack('run-unreviewed', { admission: 'disabled' }),
     startRecorder(),
@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await recorder.close();
-  await Promise.all([stack.close(), unreviewed.close()]);
+  await Promise.all([stack.close(), withoutAdmission.close()]);
 });
 
 async function eventReasons(name: string): Promise<string[]> {
@@ -144,51 +144,51 @@ describe('an execution', () => {
   });
 
   it('of a busy plan fails and names the lock holder, instead of queuing [S5.4]', async () => {
-    await unreviewed.simplePlan('busy', [http('slow', `${recorder.url}/busy?held`)]);
-    const first = await unreviewed.execute('busy');
-    await unreviewed.until(first, (now) => now.status?.phase === 'Running');
-    const second = await unreviewed.ended(await unreviewed.execute('busy'));
+    await withoutAdmission.simplePlan('busy', [http('slow', `${recorder.url}/busy?held`)]);
+    const first = await withoutAdmission.execute('busy');
+    await withoutAdmission.until(first, (now) => now.status?.phase === 'Running');
+    const second = await withoutAdmission.ended(await withoutAdmission.execute('busy'));
     expect(second.status).toMatchObject({ phase: 'Failed', reason: 'PlanBusy' });
     expect(second.status?.message).toContain(first.metadata.name);
     recorder.release('/busy');
-    expect((await unreviewed.ended(first)).status?.phase).toBe('Succeeded');
+    expect((await withoutAdmission.ended(first)).status?.phase).toBe('Succeeded');
     expect(recorder.of('/busy')).toHaveLength(1);
   });
 
   it('created twice concurrently runs exactly once [S6.2]', async () => {
-    await unreviewed.simplePlan('race', [http('once', `${recorder.url}/race?held`)]);
-    const both = await Promise.all([unreviewed.execute('race'), unreviewed.execute('race')]);
-    await Promise.any(both.map((execution) => unreviewed.ended(execution)));
+    await withoutAdmission.simplePlan('race', [http('once', `${recorder.url}/race?held`)]);
+    const both = await Promise.all([withoutAdmission.execute('race'), withoutAdmission.execute('race')]);
+    await Promise.any(both.map((execution) => withoutAdmission.ended(execution)));
     recorder.release('/race');
-    const ended = await Promise.all(both.map((execution) => unreviewed.ended(execution)));
+    const ended = await Promise.all(both.map((execution) => withoutAdmission.ended(execution)));
     expect(ended.map((execution) => execution.status?.reason).sort()).toEqual(['Completed', 'PlanBusy']);
     expect(recorder.of('/race')).toHaveLength(1);
   });
 
   it('runs from its snapshot if the plan and workflow are changed or deleted during the run [S5.3]', async () => {
-    await unreviewed.simplePlan('snap', [
+    await withoutAdmission.simplePlan('snap', [
       http('slow', `${recorder.url}/snap-1?held`),
       http('next', `${recorder.url}/snap-2`),
     ]);
-    const execution = await unreviewed.execute('snap');
+    const execution = await withoutAdmission.execute('snap');
     await poll(
       () => Promise.resolve(recorder.of('/snap-1').length),
       (count) => count > 0,
     );
-    await unreviewed.kube.delete({
+    await withoutAdmission.kube.delete({
       apiVersion: 'dr.bkbcs.tencent.com/v1alpha1',
       kind: 'DRWorkflow',
-      namespace: unreviewed.namespace,
+      namespace: withoutAdmission.namespace,
       name: 'snap',
     });
     await poll(
-      () => unreviewed.getPlan('snap'),
+      () => withoutAdmission.getPlan('snap'),
       (plan) => plan.status?.phase === 'Invalid',
     );
     recorder.release('/snap-1');
-    expect((await unreviewed.ended(execution)).status?.phase).toBe('Succeeded');
+    expect((await withoutAdmission.ended(execution)).status?.phase).toBe('Succeeded');
     expect(recorder.of('/snap-2')).toHaveLength(1);
-    const plan = await unreviewed.getPlan('snap');
+    const plan = await withoutAdmission.getPlan('snap');
     expect(plan.status?.currentExecution).toBeUndefined();
   });
 
@@ -225,12 +225,14 @@ describe('an execution', () => {
   });
 
   it('needs a Ready plan, unless a rerun is allowed [S5.6]', async () => {
-    await unreviewed.simplePlan('again', [http('a', `${recorder.url}/again`)]);
-    await unreviewed.ended(await unreviewed.execute('again'));
-    const refused = await unreviewed.ended(await unreviewed.execute('again'));
+    await withoutAdmission.simplePlan('again', [http('a', `${recorder.url}/again`)]);
+    await withoutAdmission.ended(await withoutAdmission.execute('again'));
+    const refused = await withoutAdmission.ended(await withoutAdmission.execute('again'));
     expect(refused.status).toMatchObject({ phase: 'Failed' });
     expect(refused.status?.message).toMatch(/was executed by .*rerun: Allowed/);
-    const allowed = await unreviewed.ended(await unreviewed.execute('again', { rerun: 'Allowed' }));
+    const allowed = await withoutAdmission.ended(
+      await withoutAdmission.execute('again', { rerun: 'Allowed' }),
+    );
     expect(allowed.status?.phase).toBe('Succeeded');
     expect(recorder.of('/again')).toHaveLength(2);
   });
@@ -313,7 +315,7 @@ describe('an execution', () => {
 
 describe('revert', () => {
   it('runs custom rollbacks in reverse, makes the plan Ready again, and cannot be repeated [S5.21] [S5.45] [S5.47]', async () => {
-    await unreviewed.simplePlan('back', [
+    await withoutAdmission.simplePlan('back', [
       http('a', `${recorder.url}/back-a`, {
         rollback: { http: { url: `${recorder.url}/undo-a`, method: 'POST' } },
       }),
@@ -321,24 +323,24 @@ describe('revert', () => {
         rollback: { type: 'HTTP', http: { url: `${recorder.url}/undo-b`, method: 'POST' } },
       }),
     ]);
-    const execution = await unreviewed.execute('back');
-    await unreviewed.ended(execution);
-    const revert = await unreviewed.ended(await unreviewed.revert(execution));
+    const execution = await withoutAdmission.execute('back');
+    await withoutAdmission.ended(execution);
+    const revert = await withoutAdmission.ended(await withoutAdmission.revert(execution));
     expect(revert.status).toMatchObject({ phase: 'Succeeded', reason: 'Reverted' });
     expect(condition(revert, 'FullyReverted')).toMatchObject({ status: 'True' });
     const order = recorder.requests
       .filter((request) => request.path.startsWith('/undo-'))
       .map((request) => request.path);
     expect(order).toEqual(['/undo-b', '/undo-a']);
-    expect((await unreviewed.get(execution)).status?.revertedBy).toMatchObject({
+    expect((await withoutAdmission.get(execution)).status?.revertedBy).toMatchObject({
       name: revert.metadata.name,
     });
-    expect((await unreviewed.getPlan('back')).status).toMatchObject({
+    expect((await withoutAdmission.getPlan('back')).status).toMatchObject({
       phase: 'Ready',
       lastExecutionRef: revert.metadata.name,
     });
 
-    const twice = await unreviewed.ended(await unreviewed.revert(execution));
+    const twice = await withoutAdmission.ended(await withoutAdmission.revert(execution));
     expect(twice.status?.phase).toBe('Failed');
     expect(recorder.requests.filter((request) => request.path.startsWith('/undo-'))).toHaveLength(2);
   });

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import type { Action } from '../../api/plan/types.js';
-import { answersOk } from '../../local/answers-ok.js';
+import { respondsOk } from '../../local/answers-ok.js';
 import { dataPaths } from '../../local/paths.js';
 import { startDetached, stopProcess, waitReady, type ProcessSpec } from '../../local/processes.js';
 import { freePort } from '../../runtime/free-port.js';
-import { heal, stop } from '../support/parts.js';
+import { restartDeadComponents, stop } from '../support/parts.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { actionAt, condition, http, openStack, poll, unique, type Stack } from '../support/stack.js';
@@ -21,7 +21,7 @@ let stack: Stack;
 let recorder: Recorder;
 beforeAll(async () => {
   await stop('worker');
-  await heal({}, { DROVER_EGRESS_DENY: 'localhost' });
+  await restartDeadComponents({}, { DROVER_EGRESS_DENY: 'localhost' });
   [stack, recorder] = await Promise.all([openStack('sites'), startRecorder()]);
 });
 afterAll(async () => {
@@ -47,7 +47,7 @@ async function startSiteWorker(site: string): Promise<() => void> {
       DROVER_EGRESS_ALLOW_LOOPBACK: 'true',
     },
     log: join(paths.logs, `${site}.log`),
-    ready: () => answersOk(`http://127.0.0.1:${port}/readyz`),
+    ready: () => respondsOk(`http://127.0.0.1:${port}/readyz`),
     readyTimeoutMs: 120_000,
   };
   const record = await startDetached(spec);

@@ -1,7 +1,7 @@
 /** Runs `upgrade --check` against real servers and running components. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { FoundProgram } from '../../client/cli/plan/upgrade/programs.js';
-import type { Judgement, Situation } from '../../client/cli/plan/upgrade/judge.js';
+import type { FoundComponent } from '../../client/cli/plan/upgrade/programs.js';
+import type { UpgradeAssessment, UpgradeState } from '../../client/cli/plan/upgrade/judge.js';
 import type { Action } from '../../api/plan/types.js';
 import { drover } from '../support/drover.js';
 import { actionAt, openStack } from '../support/stack.js';
@@ -23,11 +23,11 @@ it('upgrade --check lists components, CRDs and runs, and blocks a downgrade whil
 
   const { code, out, err } = await drover('upgrade', '--check', '-o', 'json');
   expect(code, err).toBe(0);
-  const found = JSON.parse(out) as Situation & Judgement;
+  const found = JSON.parse(out) as UpgradeState & UpgradeAssessment;
   const version = found.target.version;
   expect(found).toMatchObject({ from: version, direction: 'same', isSafe: true });
   expect(found.definitions.map(({ state }) => state)).toEqual(found.definitions.map(() => 'same'));
-  const seen = (program: FoundProgram['program']) => found.programs.find((one) => one.program === program);
+  const seen = (program: FoundComponent['program']) => found.programs.find((one) => one.program === program);
   expect(seen('bridge')).toMatchObject({ where: 'Temporal', version, build: version });
   // The CLI knows the build ID of a worker from its own release.
   expect(seen('worker')).toMatchObject({
@@ -54,6 +54,8 @@ it('upgrade --check lists components, CRDs and runs, and blocks a downgrade whil
   expect((await drover('cancel', execution.metadata.name, '-n', stack.namespace, '--yes')).code).toBe(0);
   await stack.ended(execution);
   const after = await drover('upgrade', '--check', '--to', '0.0.9', '-o', 'json');
-  const left = (JSON.parse(after.out) as Situation & Judgement).obstacles.flatMap(({ runs }) => runs);
+  const left = (JSON.parse(after.out) as UpgradeState & UpgradeAssessment).obstacles.flatMap(
+    ({ runs }) => runs,
+  );
   expect(left).not.toContain(name);
 });

@@ -7,10 +7,10 @@ import type { Recorder } from '../support/recorder.js';
 
 let stack: Stack;
 /** Admission is disabled here, for cases that it would reject before the bridge sees them. */
-let unreviewed: Stack;
+let withoutAdmission: Stack;
 let recorder: Recorder;
 beforeAll(async () => {
-  [stack, unreviewed, recorder] = await Promise.all([
+  [stack, withoutAdmission, recorder] = await Promise.all([
     openStack('values'),
     openStack('values-unreviewed', { admission: 'disabled' }),
     startRecorder(),
@@ -18,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await recorder.close();
-  await Promise.all([stack.close(), unreviewed.close()]);
+  await Promise.all([stack.close(), withoutAdmission.close()]);
 });
 
 type Ref = NonNullable<NonNullable<Parameter['valueFrom']>['manifestRef']>;
@@ -45,7 +45,7 @@ const plan = (name: string, globalParams: Parameter[], more: object = {}) =>
   );
 const calls = (name: string): string[] =>
   recorder.requests.map(({ path }) => path).filter((path) => path.startsWith(`/${name}/`));
-const fails = async (name: string, spec: object = {}) => {
+const expectFailure = async (name: string, spec: object = {}) => {
   const ended = await stack.ended(await stack.execute(name, spec));
   expect(ended.status?.phase).toBe('Failed');
   expect(calls(name)).toEqual([]);
@@ -109,19 +109,19 @@ describe('a value from an object', () => {
     const name = unique('none');
     const labels = { app: name };
     await plan(name, [from('site', { name })]);
-    expect(await fails(name)).toMatchObject({
+    expect(await expectFailure(name)).toMatchObject({
       reason: 'ValueNotFound',
       message: expect.stringContaining(`no ConfigMap "${name}"`) as string,
     });
     await configMap(name, '', labels);
     await configMap(`${name}-2`, 'x', labels);
-    expect(await fails(name)).toMatchObject({ reason: 'ValueNotFound' });
+    expect(await expectFailure(name)).toMatchObject({ reason: 'ValueNotFound' });
     const single = from('site', { labelSelector: `app=${name}`, select: 'Single' });
-    expect(await fails(name, { params: [single] })).toMatchObject({ reason: 'ValueAmbiguous' });
+    expect(await expectFailure(name, { params: [single] })).toMatchObject({ reason: 'ValueAmbiguous' });
     const whole = from('site', { name, jsonPath: '{.data}' });
-    expect(await fails(name, { params: [whole] })).toMatchObject({ reason: 'ValueInvalid' });
+    expect(await expectFailure(name, { params: [whole] })).toMatchObject({ reason: 'ValueInvalid' });
     const kind = from('site', { name, apiVersion: 'nowhere.io/v1', kind: 'Widget' });
-    expect(await fails(name, { params: [kind] })).toMatchObject({ reason: 'ValueNotFound' });
+    expect(await expectFailure(name, { params: [kind] })).toMatchObject({ reason: 'ValueNotFound' });
   });
 
   it("is looked up as the run's ServiceAccount [S1.23]", async () => {
@@ -133,7 +133,7 @@ describe('a value from an object', () => {
       metadata: { name: 'nobody', namespace: stack.namespace },
     });
     await plan(name, [from('site', { name })], { serviceAccountName: 'nobody' });
-    expect(await fails(name)).toMatchObject({
+    expect(await expectFailure(name)).toMatchObject({
       reason: 'ValueForbidden',
       message: expect.stringContaining(`system:serviceaccount:${stack.namespace}:nobody`) as string,
     });
@@ -144,10 +144,10 @@ describe('a value from an object', () => {
     await plan(name, [{ name: 'site', value: 'a' }]);
     const secret = { params: [from('site', { kind: 'Secret', name: 'credentials' })] };
     await expect(stack.execute(name, secret)).rejects.toThrow(/Secret/);
-    await unreviewed.simplePlan(name, [http('main', `${recorder.url}/${name}/{{ .params.site }}`)], {
+    await withoutAdmission.simplePlan(name, [http('main', `${recorder.url}/${name}/{{ .params.site }}`)], {
       plan: { globalParams: [{ name: 'site', value: 'a' }] },
     });
-    const ended = await unreviewed.ended(await unreviewed.execute(name, secret));
+    const ended = await withoutAdmission.ended(await withoutAdmission.execute(name, secret));
     expect(ended.status).toMatchObject({ phase: 'Failed', reason: 'SecretRefused' });
     expect(calls(name)).toEqual([]);
   });

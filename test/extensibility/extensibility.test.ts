@@ -51,21 +51,22 @@ const ENTRIES: Record<string, [after: string, line: string][]> = {
   ],
 };
 
-let house: string;
+let repoCopy: string;
 let kube: KubeClient;
-const inHouse = (command: string, ...args: string[]) =>
+const runInCopy = (command: string, ...args: string[]) =>
   exec(command, args, {
-    cwd: house,
+    cwd: repoCopy,
     maxBuffer: 64 * 1024 * 1024,
     env: { ...process.env, NO_COLOR: '1' },
   }).catch((error: Error & { stdout?: string }) => {
     throw new Error(`${error.message}\n${error.stdout ?? ''}`);
   });
-const compile = (...args: string[]) => inHouse(process.execPath, 'node_modules/typescript/bin/tsc', ...args);
-const drover = (...args: string[]) => inHouse(process.execPath, 'bin/drover.js', ...args);
+const compile = (...args: string[]) =>
+  runInCopy(process.execPath, 'node_modules/typescript/bin/tsc', ...args);
+const drover = (...args: string[]) => runInCopy(process.execPath, 'bin/drover.js', ...args);
 
 /** Copies the working tree: tracked files, and untracked files that are not ignored. */
-async function copyHouse(to: string): Promise<void> {
+async function copyRepository(to: string): Promise<void> {
   const { stdout } = await exec('git', ['ls-files', '-co', '--exclude-standard', '-z'], {
     maxBuffer: 64 * 1024 * 1024,
   });
@@ -84,7 +85,7 @@ async function copyHouse(to: string): Promise<void> {
   await cp('dist', join(to, 'dist'), { recursive: true });
 }
 
-async function moveIn(to: string): Promise<void> {
+async function addToyExtensions(to: string): Promise<void> {
   const found = await readdir(TOY, { recursive: true, withFileTypes: true });
   for (const entry of found.filter((one) => one.isFile())) {
     const file = join(entry.parentPath, entry.name);
@@ -103,27 +104,32 @@ async function moveIn(to: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  house = await mkdtemp(join(tmpdir(), 'drover-extensibility-'));
-  await copyHouse(house);
-  await moveIn(house);
+  repoCopy = await mkdtemp(join(tmpdir(), 'drover-extensibility-'));
+  await copyRepository(repoCopy);
+  await addToyExtensions(repoCopy);
   await compile('-p', 'tsconfig.json');
   await compile('-p', 'tsconfig.build.json', '--noCheck');
-  await inHouse(process.execPath, 'dist/scripts/generate.js');
-  await inHouse(process.execPath, 'dist/scripts/bundle.js');
+  await runInCopy(process.execPath, 'dist/scripts/generate.js');
+  await runInCopy(process.execPath, 'dist/scripts/bundle.js');
   await drover('up', '--data-dir', '.drover');
-  kube = createKubeClient(loadKubeConfig({ file: join(house, '.drover', 'kubeconfig') }));
+  kube = createKubeClient(loadKubeConfig({ file: join(repoCopy, '.drover', 'kubeconfig') }));
 }, 900_000);
 afterAll(async () => {
   await drover('down', '--data-dir', '.drover').catch(() => undefined);
-  await rm(house, { recursive: true, force: true });
+  await rm(repoCopy, { recursive: true, force: true });
 });
 
-const until = (kind: string, name: string, what: (found: KubeObject & Live) => boolean, apiVersion: string) =>
+const until = (
+  kind: string,
+  name: string,
+  what: (found: KubeObject & WithStatus) => boolean,
+  apiVersion: string,
+) =>
   poll(
-    () => kube.get<KubeObject & Live>({ apiVersion, kind, namespace: 'default', name }),
+    () => kube.get<KubeObject & WithStatus>({ apiVersion, kind, namespace: 'default', name }),
     (found) => found !== undefined && what(found),
   );
-interface Live {
+interface WithStatus {
   status?: { phase?: string; message?: string; colour?: string; observedGeneration?: number };
 }
 const TOYS = 'toy.drover.dev/v1';
@@ -132,12 +138,12 @@ const create = (apiVersion: string, kind: string, name: string, spec: object) =>
   kube.create({ apiVersion, kind, metadata: { name, namespace: 'default' }, spec });
 
 it('passes the import rules with the new files', async () => {
-  const { stdout } = await inHouse(process.execPath, 'dist/scripts/check-imports.js');
+  const { stdout } = await runInCopy(process.execPath, 'dist/scripts/check-imports.js');
   expect(stdout).toMatch(/0 forbidden imports/);
 });
 
 it('generates CRDs for the new kinds from their descriptors', async () => {
-  const text = await readFile(join(house, 'deploy/crds/toy.drover.dev_errands.yaml'), 'utf8');
+  const text = await readFile(join(repoCopy, 'deploy/crds/toy.drover.dev_errands.yaml'), 'utf8');
   expect(parse(text)).toMatchObject({ spec: { names: { kind: 'Errand', shortNames: ['errd'] } } });
 });
 
@@ -166,7 +172,7 @@ it('reconciles a new long-lived kind through creation, update and deletion', asy
 });
 
 it('validates files of a new kind in the CLI', async () => {
-  const file = join(house, 'lamp.yaml');
+  const file = join(repoCopy, 'lamp.yaml');
   await writeFile(
     file,
     JSON.stringify({ apiVersion: TOYS, kind: 'Lamp', metadata: { name: 'a' }, spec: { colour: 1 } }),

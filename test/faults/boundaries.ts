@@ -29,36 +29,36 @@ export type Boundary = keyof typeof BOUNDARIES;
 export const boundaryNames = Object.keys(BOUNDARIES) as Boundary[];
 
 /** `before` the receiver gets the request, or `after` it has processed it but before the sender gets the response. */
-export type Side = 'before' | 'after';
+export type BoundarySide = 'before' | 'after';
 
 /** The processes that faults target. */
-export const ROLES = ['bridge', 'worker', 'temporal', 'apiserver', 'etcd'] as const;
-export type Role = (typeof ROLES)[number];
+export const TARGET_PROCESSES = ['bridge', 'worker', 'temporal', 'apiserver', 'etcd'] as const;
+export type TargetProcess = (typeof TARGET_PROCESSES)[number];
 
 /** A request that is crossing a boundary. It is held until the interceptor decides what happens to it. */
-export interface Passage {
+export interface BoundaryEvent {
   boundary: Boundary;
-  side: Side;
+  side: BoundarySide;
   /** The ID of its scenario, such as `j12`. */
-  journey: string;
+  scenario: string;
   /** The process that sends or receives it, such as `worker-1`. */
   source: string;
   /** A description for the log. */
-  what: string;
+  description: string;
 }
 
 /** What happens to a request: it passes, its connection is cut or half closed, or it gets an error response. */
-export type Ruling =
+export type InterceptDecision =
   | { kind: 'pass' }
   | { kind: 'cut' }
   /** The responding side stops sending, but does not reset the connection. */
   | { kind: 'half-close' }
   | { kind: 'answer'; status: number };
 
-export type Referee = (passage: Passage) => Promise<Ruling>;
+export type BoundaryInterceptor = (event: BoundaryEvent) => Promise<InterceptDecision>;
 
-export const PASS: Ruling = { kind: 'pass' };
+export const PASS: InterceptDecision = { kind: 'pass' };
 
 /** Extracts the scenario ID from a name, path or workflow ID. Every name in a scenario begins with its ID. */
-export const journeyOf = (text: string): string | undefined =>
+export const findScenarioId = (text: string): string | undefined =>
   /(?<![a-z0-9])j\d+(?![a-z0-9])/.exec(text)?.[0];

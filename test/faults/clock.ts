@@ -8,7 +8,7 @@ const file = process.env.DROVER_FAULTS_CLOCK;
 const RealDate = Date;
 let aheadMs = 0;
 
-function look(): void {
+function readOffset(): void {
   try {
     aheadMs = Number(readFileSync(file ?? '', 'utf8')) || 0;
   } catch {
@@ -17,8 +17,8 @@ function look(): void {
 }
 
 if (file !== undefined) {
-  look();
-  setInterval(look, 200).unref();
+  readOffset();
+  setInterval(readOffset, 200).unref();
   class SteppedDate extends RealDate {
     constructor(...args: [] | [number | string | Date]) {
       if (args.length === 0) super(RealDate.now() + aheadMs);

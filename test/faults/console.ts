@@ -1,5 +1,5 @@
 /** Returns a logger that prefixes lines with the elapsed seconds, and a signal that aborts on SIGINT or SIGTERM. */
-export function openConsole(): { begun: number; log: (line: string) => void; signal: AbortSignal } {
+export function openSessionConsole(): { begun: number; log: (line: string) => void; signal: AbortSignal } {
   const begun = Date.now();
   const abort = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => abort.abort());

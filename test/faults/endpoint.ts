@@ -6,25 +6,25 @@
 import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { journeyOf } from './boundaries.js';
-import type { Referee } from './boundaries.js';
+import { findScenarioId } from './boundaries.js';
+import type { BoundaryInterceptor } from './boundaries.js';
 
 /** A header whose value is echoed in every response. */
 export const ECHOED_HEADER = 'x-token';
 
-export interface Endpoint {
+export interface EffectEndpoint {
   url: string;
   /** The distinct idempotency keys that a path received, in order of arrival. */
   keys(path: string): string[];
   /** The number of requests that a path received. */
   hits(path: string): number;
   /** The paths of a scenario that received requests. */
-  paths(journey: string): string[];
+  paths(scenario: string): string[];
   close(): Promise<void>;
 }
 
 /** Starts the endpoint. `?delay=500` delays the response, and `?status=400` sets its status. */
-export async function startEndpoint(referee: Referee): Promise<Endpoint> {
+export async function startEffectEndpoint(intercept: BoundaryInterceptor): Promise<EffectEndpoint> {
   const requests: { path: string; key: string }[] = [];
   /** Paths whose last request arrived but got no response. */
   const unanswered = new Set<string>();
@@ -33,17 +33,17 @@ export async function startEndpoint(referee: Referee): Promise<Endpoint> {
     const url = new URL(request.url ?? '/', 'http://endpoint');
     for await (const chunk of request) void chunk;
     const key = String(request.headers['idempotency-key'] ?? 'none');
-    const journey = journeyOf(url.pathname);
+    const scenario = findScenarioId(url.pathname);
     const pass = async (side: 'before' | 'after'): Promise<boolean> => {
-      if (journey === undefined) return true;
-      const ruling = await referee({
+      if (scenario === undefined) return true;
+      const decision = await intercept({
         boundary: 'effect-http',
         side,
-        journey,
+        scenario,
         source: 'worker',
-        what: `${request.method ?? ''} ${url.pathname}`,
+        description: `${request.method ?? ''} ${url.pathname}`,
       });
-      switch (ruling.kind) {
+      switch (decision.kind) {
         case 'pass':
           return !response.destroyed;
         case 'cut':
@@ -53,7 +53,7 @@ export async function startEndpoint(referee: Referee): Promise<Endpoint> {
           response.socket?.end();
           return false;
         case 'answer':
-          response.writeHead(ruling.status).end();
+          response.writeHead(decision.status).end();
           return false;
       }
     };
@@ -77,13 +77,13 @@ export async function startEndpoint(referee: Referee): Promise<Endpoint> {
   await new Promise<void>((resolve) => {
     server.listen(0, '127.0.0.1', resolve);
   });
-  const of = (path: string) => requests.filter((request) => request.path === path);
+  const requestsTo = (path: string) => requests.filter((request) => request.path === path);
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    keys: (path) => [...new Set(of(path).map(({ key }) => key))],
-    hits: (path) => of(path).length,
-    paths: (journey) => [
-      ...new Set(requests.map(({ path }) => path).filter((path) => journeyOf(path) === journey)),
+    keys: (path) => [...new Set(requestsTo(path).map(({ key }) => key))],
+    hits: (path) => requestsTo(path).length,
+    paths: (scenario) => [
+      ...new Set(requests.map(({ path }) => path).filter((path) => findScenarioId(path) === scenario)),
     ],
     close: () =>
       new Promise((resolve) => {

@@ -1,7 +1,7 @@
 /** Determines which boundary a request to the API server crosses. */
 import { FINALIZERS } from '../../api/core/group.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
-import { journeyOf } from './boundaries.js';
+import { findScenarioId } from './boundaries.js';
 import type { Boundary } from './boundaries.js';
 
 export interface KubeRequest {
@@ -17,23 +17,26 @@ interface Operation {
   value?: unknown;
 }
 
-export interface KubeEvent {
+export interface KubeBoundaryEvent {
   boundary: Boundary;
-  journey: string;
+  scenario: string;
 }
 
 const DR = '/apis/dr.bkbcs.tencent.com/v1alpha1/';
 
 /** Classifies a request from a bridge or worker. Returns undefined if it crosses no boundary. */
-export function kubeEvent(role: 'bridge' | 'worker', request: KubeRequest): KubeEvent | undefined {
+export function classifyKubeRequest(
+  role: 'bridge' | 'worker',
+  request: KubeRequest,
+): KubeBoundaryEvent | undefined {
   if (request.method === 'GET' || request.query.get('dryRun') !== null) return undefined;
-  const boundary = role === 'bridge' ? ofBridge(request) : ofWorker(request);
+  const boundary = role === 'bridge' ? findBridgeBoundary(request) : findWorkerBoundary(request);
   if (boundary === undefined) return undefined;
-  const journey = journeyOf(request.path) ?? journeyOf(nameIn(request.body));
-  return journey === undefined ? undefined : { boundary, journey };
+  const scenario = findScenarioId(request.path) ?? findScenarioId(nameIn(request.body));
+  return scenario === undefined ? undefined : { boundary, scenario };
 }
 
-function ofBridge({ method, path, body }: KubeRequest): Boundary | undefined {
+function findBridgeBoundary({ method, path, body }: KubeRequest): Boundary | undefined {
   if (method === 'POST' && path.endsWith('/controllerrevisions')) return 'snapshot';
   if (method !== 'PATCH' || !path.startsWith(DR)) return undefined;
   const operations = operationsIn(body);
@@ -63,8 +66,8 @@ function ofBridge({ method, path, body }: KubeRequest): Boundary | undefined {
   return status.temporal === undefined ? 'status-write' : 'start-recorded';
 }
 
-function ofWorker({ method, path }: KubeRequest): Boundary | undefined {
-  const plural = path.split('/').find((part) => KINDS.has(part));
+function findWorkerBoundary({ method, path }: KubeRequest): Boundary | undefined {
+  const plural = path.split('/').find((part) => RESOURCES.has(part));
   if (plural === undefined) return undefined;
   if (plural === 'secrets') return 'capture';
   if (plural === 'jobs') return method === 'POST' ? 'effect-job' : 'effect-object';
@@ -72,7 +75,7 @@ function ofWorker({ method, path }: KubeRequest): Boundary | undefined {
 }
 
 /** The resources that the scenarios' actions write. */
-const KINDS = new Set(['secrets', 'jobs', 'configmaps', 'localizations', 'subscriptions']);
+const RESOURCES = new Set(['secrets', 'jobs', 'configmaps', 'localizations', 'subscriptions']);
 
 function operationsIn(body: string): Operation[] {
   const parsed = JSON.parse(body) as unknown;

@@ -6,11 +6,11 @@ import { createServer, request as plainRequest } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Agent, request as secureRequest } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { kubeEvent } from './kube-events.js';
+import { classifyKubeRequest } from './kube-events.js';
 import type { KubeRequest } from './kube-events.js';
-import type { Referee, Ruling, Side } from './boundaries.js';
+import type { BoundaryInterceptor, InterceptDecision, BoundarySide } from './boundaries.js';
 import { PASS } from './boundaries.js';
-import { tamperWatch } from './watch-faults.js';
+import { forwardWatch } from './watch-faults.js';
 import type { WatchFault } from './watch-faults.js';
 
 /** The API server, and the credentials that the proxy uses for it. */
@@ -22,18 +22,18 @@ export interface Upstream {
 }
 
 /** A period in which any request can fail, not only those at a boundary. */
-export interface Weather {
+export interface ErrorBurst {
   until: number;
   /** The fraction of requests that fail. */
-  share: number;
-  ruling: Ruling;
+  fraction: number;
+  decision: InterceptDecision;
 }
 
 export interface KubeProxy {
   url: string;
-  weather(weather: Weather | undefined): void;
+  setErrorBurst(errorBurst: ErrorBurst | undefined): void;
   /** Injects a fault into every open watch, and returns their number. */
-  strikeWatches(fault: WatchFault): number;
+  injectWatchFault(fault: WatchFault): number;
   close(): Promise<void>;
 }
 
@@ -41,13 +41,13 @@ export interface KubeProxyOptions {
   role: 'bridge' | 'worker';
   source: string;
   upstream: Upstream;
-  referee: Referee;
+  intercept: BoundaryInterceptor;
   random: () => number;
 }
 
 /** Starts a proxy on a free loopback port. */
 export async function startKubeProxy(options: KubeProxyOptions): Promise<KubeProxy> {
-  const { role, source, upstream, referee } = options;
+  const { role, source, upstream, intercept } = options;
   const agent = new Agent({
     keepAlive: true,
     maxSockets: 200,
@@ -57,7 +57,7 @@ export async function startKubeProxy(options: KubeProxyOptions): Promise<KubePro
   });
   const target = new URL(upstream.server);
   const watches = new Set<(fault: WatchFault) => void>();
-  let weather: Weather | undefined;
+  let errorBurst: ErrorBurst | undefined;
 
   const forward = (incoming: IncomingMessage, body: Buffer): Promise<IncomingMessage> =>
     new Promise((resolve, reject) => {
@@ -70,11 +70,11 @@ export async function startKubeProxy(options: KubeProxyOptions): Promise<KubePro
         headers: { ...incoming.headers, host: target.host },
         ...(target.protocol === 'https:' && { agent }),
       });
-      const gone = (): void => {
+      const abort = (): void => {
         outgoing.destroy();
       };
-      incoming.socket.once('close', gone);
-      outgoing.once('close', () => incoming.socket.off('close', gone));
+      incoming.socket.once('close', abort);
+      outgoing.once('close', () => incoming.socket.off('close', abort));
       outgoing.once('response', resolve);
       outgoing.once('error', reject);
       outgoing.end(body);
@@ -93,27 +93,30 @@ export async function startKubeProxy(options: KubeProxyOptions): Promise<KubePro
       await watch(incoming, outgoing, request);
       return;
     }
-    const event = kubeEvent(role, request);
-    const pass = async (side: Side): Promise<boolean> => {
-      const ruling =
+    const event = classifyKubeRequest(role, request);
+    const pass = async (side: BoundarySide): Promise<boolean> => {
+      const decision =
         event === undefined
           ? PASS
-          : await referee({ ...event, side, source, what: `${request.method} ${request.path}` });
-      return obey(side === 'before' && ruling.kind === 'pass' ? storm() : ruling, outgoing);
+          : await intercept({ ...event, side, source, description: `${request.method} ${request.path}` });
+      return applyDecision(
+        side === 'before' && decision.kind === 'pass' ? decideBurst() : decision,
+        outgoing,
+      );
     };
     if (!(await pass('before'))) return;
     const response = await forward(incoming, body);
-    const answer = await readAll(response);
+    const responseBody = await readAll(response);
     // A rejected request had no effect, so it did not cross the boundary.
     const isDone = (response.statusCode ?? 500) < 300;
     if (isDone && !(await pass('after'))) return;
-    outgoing.writeHead(response.statusCode ?? 502, withoutHop(response.headers));
-    outgoing.end(answer);
+    outgoing.writeHead(response.statusCode ?? 502, withoutHopHeaders(response.headers));
+    outgoing.end(responseBody);
   }
 
-  function storm(): Ruling {
-    if (weather === undefined || Date.now() > weather.until) return PASS;
-    return options.random() < weather.share ? weather.ruling : PASS;
+  function decideBurst(): InterceptDecision {
+    if (errorBurst === undefined || Date.now() > errorBurst.until) return PASS;
+    return options.random() < errorBurst.fraction ? errorBurst.decision : PASS;
   }
 
   async function watch(
@@ -121,14 +124,14 @@ export async function startKubeProxy(options: KubeProxyOptions): Promise<KubePro
     outgoing: ServerResponse,
     request: KubeRequest,
   ): Promise<void> {
-    if (!obey(storm(), outgoing)) return;
+    if (!applyDecision(decideBurst(), outgoing)) return;
     const response = await forward(incoming, Buffer.alloc(0));
-    outgoing.writeHead(response.statusCode ?? 502, withoutHop(response.headers));
+    outgoing.writeHead(response.statusCode ?? 502, withoutHopHeaders(response.headers));
     outgoing.flushHeaders();
-    const strike = tamperWatch(response, outgoing, request.path);
-    watches.add(strike);
+    const injectFault = forwardWatch(response, outgoing, request.path);
+    watches.add(injectFault);
     outgoing.once('close', () => {
-      watches.delete(strike);
+      watches.delete(injectFault);
       response.destroy();
     });
   }
@@ -148,12 +151,12 @@ export async function startKubeProxy(options: KubeProxyOptions): Promise<KubePro
 
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    weather: (next) => {
-      weather = next;
+    setErrorBurst: (next) => {
+      errorBurst = next;
     },
-    strikeWatches(fault) {
+    injectWatchFault(fault) {
       const open = [...watches];
-      for (const strike of open) strike(fault);
+      for (const injectFault of open) injectFault(fault);
       return open.length;
     },
     close: () =>
@@ -168,8 +171,8 @@ export async function startKubeProxy(options: KubeProxyOptions): Promise<KubePro
 }
 
 /** Applies a decision, and returns whether to continue with the request. */
-function obey(ruling: Ruling, outgoing: ServerResponse): boolean {
-  switch (ruling.kind) {
+function applyDecision(decision: InterceptDecision, outgoing: ServerResponse): boolean {
+  switch (decision.kind) {
     case 'pass':
       return !outgoing.destroyed;
     case 'cut':
@@ -180,17 +183,17 @@ function obey(ruling: Ruling, outgoing: ServerResponse): boolean {
       return false;
     case 'answer': {
       const message = 'a fault was injected';
-      outgoing.writeHead(ruling.status, {
+      outgoing.writeHead(decision.status, {
         'content-type': 'application/json',
-        ...(ruling.status === 429 && { 'retry-after': '1' }),
+        ...(decision.status === 429 && { 'retry-after': '1' }),
       });
       outgoing.end(
         JSON.stringify({
           apiVersion: 'v1',
           kind: 'Status',
           status: 'Failure',
-          code: ruling.status,
-          reason: REASONS[ruling.status] ?? 'InternalError',
+          code: decision.status,
+          reason: REASONS[decision.status] ?? 'InternalError',
           message,
         }),
       );
@@ -206,7 +209,7 @@ const REASONS: Record<number, string> = {
   504: 'Timeout',
 };
 
-function withoutHop(headers: IncomingMessage['headers']): IncomingMessage['headers'] {
+function withoutHopHeaders(headers: IncomingMessage['headers']): IncomingMessage['headers'] {
   const { connection: _c, 'transfer-encoding': _t, 'keep-alive': _k, ...rest } = headers;
   return rest;
 }

@@ -1,61 +1,66 @@
 /** The fault harness: `npm run faults -- --help`. */
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { makeRoot, removeLeftovers } from '../support/leftovers.js';
-import { openConsole } from './console.js';
+import { createTestRoot, removeLeftovers } from '../support/leftovers.js';
+import { openSessionConsole } from './console.js';
 import { mountSmallDisk } from './disk.js';
-import { strikeMigrations } from './migration/main.js';
-import { readSession } from './options.js';
-import { strikePlacement } from './placement/main.js';
-import { runSession } from './session.js';
-import { writeReport } from './report.js';
-import { isLong } from './schedule.js';
-import { emptyCells, tables } from './table.js';
-import { strikeFlows } from './task-flow/main.js';
-import { strikeTerraform } from './terraform/main.js';
+import { injectMigrationFaults } from './migration/main.js';
+import { parseSessionOptions } from './options.js';
+import { runPlacementFaults } from './placement/main.js';
+import { runPlanFaultSession } from './session.js';
+import { writeSessionReport } from './report.js';
+import { isLongSession } from './schedule.js';
+import { findUncoveredCombinations, formatFaultTables } from './table.js';
+import { injectFlowFaults } from './task-flow/main.js';
+import { injectTerraformFaults } from './terraform/main.js';
 
 const [system, ...rest] = process.argv.slice(process.argv[2] === '--kind' ? 3 : 2);
-if (system === 'placement') process.exit(await strikePlacement(rest));
-if (system === 'terraform') process.exit(await strikeTerraform(rest));
-if (system === 'flow') process.exit(await strikeFlows(rest));
-if (system === 'migration') process.exit(await strikeMigrations(rest));
-const options = readSession(process.argv.slice(2), process.env);
+if (system === 'placement') process.exit(await runPlacementFaults(rest));
+if (system === 'terraform') process.exit(await injectTerraformFaults(rest));
+if (system === 'flow') process.exit(await injectFlowFaults(rest));
+if (system === 'migration') process.exit(await injectMigrationFaults(rest));
+const options = parseSessionOptions(process.argv.slice(2), process.env);
 if ('help' in options) {
   process.stdout.write(options.help);
   process.exit(options.code);
 }
 
-const { begun, log, signal } = openConsole();
+const { begun, log, signal } = openSessionConsole();
 
 await removeLeftovers();
-const root = options.dataDir === undefined ? await makeRoot() : undefined;
+const root = options.dataDir === undefined ? await createTestRoot() : undefined;
 const dataDir = options.dataDir ?? join(root ?? '', 'data');
 await mkdir(dataDir, { recursive: true });
 const unmount = mountSmallDisk(dataDir);
 if (unmount === undefined) log('skipping disk-full faults: this user is not allowed to mount a tmpfs');
-const outcome = await runSession({ ...options, dataDir, disk: unmount !== undefined }, log, signal).finally(
-  () => unmount?.(),
-);
+const outcome = await runPlanFaultSession(
+  { ...options, dataDir, disk: unmount !== undefined },
+  log,
+  signal,
+).finally(() => unmount?.());
 for (const folder of [dataDir, root ?? dataDir]) await rm(folder, { recursive: true, force: true });
-const { struck, missed, violations, journeys, pieces, notes } = outcome;
+const { injected, missed, violations, scenarioCount, scriptedScenarios, notes } = outcome;
 
-process.stdout.write(`\n${tables(struck)}\n\n`);
+process.stdout.write(`\n${formatFaultTables(injected)}\n\n`);
 for (const note of notes) process.stdout.write(`note: ${note}\n`);
-for (const { boundary, side, strike } of missed) {
-  process.stdout.write(`not injected: ${JSON.stringify(strike)} ${side} ${boundary}\n`);
+for (const { boundary, side, action } of missed) {
+  process.stdout.write(`not injected: ${JSON.stringify(action)} ${side} ${boundary}\n`);
 }
 for (const violation of violations) process.stdout.write(`VIOLATION ${violation}\n`);
 process.stdout.write(
-  `\n${struck.length} faults injected into ${journeys} plans in ${Math.round((Date.now() - begun) / 1000)} s: ${violations.length} violations (seed ${options.seed})\n`,
+  `\n${injected.length} faults injected into ${scenarioCount} plans in ${Math.round((Date.now() - begun) / 1000)} s: ${violations.length} violations (seed ${options.seed})\n`,
 );
 // A long session must kill every process at every boundary.
-const empty = isLong({ count: options.faults, only: options.only }) ? emptyCells(struck) : [];
+const empty = isLongSession({ count: options.faults, only: options.only })
+  ? findUncoveredCombinations(injected)
+  : [];
 for (const { boundary, role } of empty) process.stdout.write(`NOT COVERED ${boundary}×${role}\n`);
-if (pieces.length > 0) process.stdout.write(`\nscripted scenarios run: ${pieces.join(', ')}\n`);
-const failed = violations.length > 0 || struck.length + pieces.length === 0 || empty.length > 0;
+if (scriptedScenarios.length > 0)
+  process.stdout.write(`\nscripted scenarios run: ${scriptedScenarios.join(', ')}\n`);
+const failed = violations.length > 0 || injected.length + scriptedScenarios.length === 0 || empty.length > 0;
 if (options.report !== undefined) {
-  await writeReport(options.report, {
-    struck: struck.length + pieces.length,
+  await writeSessionReport(options.report, {
+    injected: injected.length + scriptedScenarios.length,
     violations,
     missing: empty.map(({ boundary, role }) => `${boundary} × ${role} was not covered`),
   });

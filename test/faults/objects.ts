@@ -5,7 +5,7 @@ import { createInformer } from '../../kube/informer.js';
 import type { Cacheable, Change, Informer } from '../../kube/informer.js';
 import type { KubeObject } from '../../kube/object.js';
 
-export const WATCHED = {
+export const WATCHED_KINDS = {
   DRPlan: API_VERSION,
   DRPlanExecution: API_VERSION,
   Job: 'batch/v1',
@@ -15,10 +15,10 @@ export const WATCHED = {
   Localization: 'apps.clusternet.io/v1alpha1',
   Subscription: 'apps.clusternet.io/v1alpha1',
 } as const;
-export type WatchedKind = keyof typeof WATCHED;
+export type WatchedKind = keyof typeof WATCHED_KINDS;
 
 /** The history of all objects that had one name. */
-export interface Life {
+export interface ObjectHistory {
   /** The UID of every object that had the name, in order. */
   uids: string[];
   /** The successive contents, without consecutive duplicates. */
@@ -26,8 +26,8 @@ export interface Life {
   exists: boolean;
 }
 
-export interface Objects {
-  life(kind: WatchedKind, name: string): Life;
+export interface ObjectTracker {
+  history(kind: WatchedKind, name: string): ObjectHistory;
   get<T>(kind: WatchedKind, name: string): T | undefined;
   /** The names that begin with the prefix, including those of deleted objects. */
   names(kind: WatchedKind, prefix: string): string[];
@@ -36,21 +36,21 @@ export interface Objects {
 }
 
 /** Starts the watches. Names must be unique across namespaces. */
-export async function watchObjects(kube: KubeClient): Promise<Objects> {
+export async function startObjectTracker(kube: KubeClient): Promise<ObjectTracker> {
   const abort = new AbortController();
-  const lives = new Map<string, Life>();
+  const histories = new Map<string, ObjectHistory>();
   const informers = new Map<WatchedKind, Informer>();
   const running: Promise<void>[] = [];
 
-  for (const [kind, apiVersion] of Object.entries(WATCHED) as [WatchedKind, string][]) {
+  for (const [kind, apiVersion] of Object.entries(WATCHED_KINDS) as [WatchedKind, string][]) {
     const informer = createInformer({ kube, apiVersion, kind, backoff: { minMs: 100, maxMs: 1000 } });
-    informer.onChange(({ kind: what, object }) => {
-      const life = lifeOf(lives, kind, object.metadata.name);
-      life.exists = what === 'set';
+    informer.onChange(({ kind: changeKind, object }) => {
+      const history = getOrCreateHistory(histories, kind, object.metadata.name);
+      history.exists = changeKind === 'set';
       const uid = object.metadata.uid ?? '';
-      if (life.uids.at(-1) !== uid) life.uids.push(uid);
+      if (history.uids.at(-1) !== uid) history.uids.push(uid);
       const content = contentOf(kind, object);
-      if (what === 'set' && life.contents.at(-1) !== content) life.contents.push(content);
+      if (changeKind === 'set' && history.contents.at(-1) !== content) history.contents.push(content);
     });
     informers.set(kind, informer);
     running.push(informer.run(abort.signal));
@@ -58,14 +58,14 @@ export async function watchObjects(kube: KubeClient): Promise<Objects> {
   await Promise.all([...informers.values()].map((informer) => informer.whenSynced()));
 
   return {
-    life: (kind, name) => lifeOf(lives, kind, name),
+    history: (kind, name) => getOrCreateHistory(histories, kind, name),
     get: (kind, name) =>
       informers
         .get(kind)
         ?.list()
         .find((object) => object.metadata.name === name) as never,
     names: (kind, prefix) =>
-      [...lives.keys()]
+      [...histories.keys()]
         .map((key) => key.split('/') as [string, string])
         .flatMap(([of, name]) => (of === kind && name.startsWith(prefix) ? [name] : [])),
     onChange: (kind, handler) => informers.get(kind)?.onChange(handler),
@@ -76,11 +76,15 @@ export async function watchObjects(kube: KubeClient): Promise<Objects> {
   };
 }
 
-function lifeOf(lives: Map<string, Life>, kind: string, name: string): Life {
+function getOrCreateHistory(
+  histories: Map<string, ObjectHistory>,
+  kind: string,
+  name: string,
+): ObjectHistory {
   const key = `${kind}/${name}`;
-  const life = lives.get(key) ?? { uids: [], contents: [], exists: false };
-  lives.set(key, life);
-  return life;
+  const history = histories.get(key) ?? { uids: [], contents: [], exists: false };
+  histories.set(key, history);
+  return history;
 }
 
 /** Serializes the part of an object that actions change. */

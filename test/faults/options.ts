@@ -1,29 +1,29 @@
 import { group, optional, setting } from '../../runtime/options/option.js';
-import type { Program } from '../../runtime/options/option.js';
+import type { ComponentDefinition } from '../../runtime/options/option.js';
 import { readOptions } from '../../runtime/options/read-options.js';
 import { count, listOf, oneOf, path, valueType } from '../../runtime/options/types.js';
-import { boundaryNames, ROLES } from './boundaries.js';
-import type { Boundary, Role } from './boundaries.js';
-import { OUTSIDE_ACTS } from './outside.js';
-import type { OutsideAct } from './outside.js';
+import { boundaryNames, TARGET_PROCESSES } from './boundaries.js';
+import type { Boundary, TargetProcess } from './boundaries.js';
+import { EXTERNAL_OPERATIONS } from './outside.js';
+import type { ExternalOperation } from './outside.js';
 import { ORDINARY_KINDS } from './plans.js';
-import type { JourneyKind } from './plans.js';
-import { SET_PIECES } from './set-piece.js';
-import type { SetPiece } from './set-piece.js';
+import type { FaultScenarioKind } from './plans.js';
+import { SCRIPTED_SCENARIOS } from './set-piece.js';
+import type { ScriptedScenario } from './set-piece.js';
 
 /** One combination of boundary and process, or one external operation. */
-export type Only = { boundary: Boundary; role: Role } | { act: OutsideAct };
+export type FaultFilter = { boundary: Boundary; role: TargetProcess } | { act: ExternalOperation };
 
 export interface SessionOptions {
   seed: number;
   faults: number;
-  only?: Only;
+  only?: FaultFilter;
   /** The number of concurrent scenarios. */
   journeys: number;
   /** Scripted scenarios to run first. Default: all of them in a long session, otherwise none. */
-  pieces?: SetPiece[];
+  pieces?: ScriptedScenario[];
   /** Scenario kinds. Default: those that cross the boundaries of the pending faults. */
-  kinds?: JourneyKind[];
+  kinds?: FaultScenarioKind[];
   /** The number of bridges and of workers. */
   replicas: number;
   /** No faults are injected after this many seconds. */
@@ -38,50 +38,53 @@ export interface SessionOptions {
 
 const only = valueType(
   'combination or operation',
-  `BOUNDARY×PROCESS ("x" also works) with a boundary of ${boundaryNames.join(', ')} and a process of ${ROLES.join(', ')}, or one of ${OUTSIDE_ACTS.join(', ')}`,
-  readOnly,
+  `BOUNDARY×PROCESS ("x" also works) with a boundary of ${boundaryNames.join(', ')} and a process of ${TARGET_PROCESSES.join(', ')}, or one of ${EXTERNAL_OPERATIONS.join(', ')}`,
+  parseFaultFilter,
 );
 
 const OPTIONS = {
   ...group('Faults', {
     seed: setting(count({ min: 0 }), '1', {
-      means: 'the same seed produces the same fault schedule',
+      description: 'the same seed produces the same fault schedule',
     }),
-    faults: setting(count({ min: 0 }), '330', { means: 'total number of faults' }),
+    faults: setting(count({ min: 0 }), '330', { description: 'total number of faults' }),
     only: optional(only, {
-      means: 'one boundary and process, such as lock×bridge, or one external operation on a run',
+      description: 'one boundary and process, such as lock×bridge, or one external operation on a run',
     }),
-    piece: optional(listOf(oneOf(...SET_PIECES)), {
-      means: 'scripted scenarios to run first',
+    piece: optional(listOf(oneOf(...SCRIPTED_SCENARIOS)), {
+      description: 'scripted scenarios to run first',
       otherwise: 'all of them in a session that covers every boundary and process',
     }),
-    seconds: setting(count(), '3600', { means: 'stop injecting faults after this many seconds' }),
-    pause: setting(count(), '30', { means: 'seconds that a process stays stopped after SIGSTOP' }),
+    seconds: setting(count(), '3600', { description: 'stop injecting faults after this many seconds' }),
+    pause: setting(count(), '30', { description: 'seconds that a process stays stopped after SIGSTOP' }),
   }),
   ...group('Plans and components', {
     kind: optional(listOf(oneOf(...ORDINARY_KINDS)), {
-      means: 'only plans of these kinds',
+      description: 'only plans of these kinds',
       otherwise: 'those that cross the boundaries of the pending faults',
     }),
-    journeys: setting(count(), '6', { means: 'number of concurrent plans' }),
-    replicas: setting(count(), '1', { means: 'number of bridges and of workers' }),
-    'data-dir': optional(path, { means: 'data directory, removed at the end', otherwise: 'a temporary one' }),
-    report: optional(path, { means: 'file for the JSON report' }),
+    journeys: setting(count(), '6', { description: 'number of concurrent plans' }),
+    replicas: setting(count(), '1', { description: 'number of bridges and of workers' }),
+    'data-dir': optional(path, {
+      description: 'data directory, removed at the end',
+      otherwise: 'a temporary one',
+    }),
+    report: optional(path, { description: 'file for the JSON report' }),
   }),
 };
 
-const FAULTS: Program<typeof OPTIONS> = {
+const FAULTS: ComponentDefinition<typeof OPTIONS> = {
   name: 'faults',
   summary: `Runs plans while injecting faults at every boundary, and checks that nothing is lost or done twice.
 Boundaries: ${boundaryNames.join(', ')}.
-Processes: ${ROLES.join(', ')}.
-External operations: ${OUTSIDE_ACTS.join(', ')}.`,
+Processes: ${TARGET_PROCESSES.join(', ')}.
+External operations: ${EXTERNAL_OPERATIONS.join(', ')}.`,
   options: OPTIONS,
   prefix: 'DROVER_FAULTS',
 };
 
 /** Parses the command line. For `--help` or invalid options, returns the text to print and an exit code. */
-export function readSession(
+export function parseSessionOptions(
   argv: readonly string[],
   env: NodeJS.ProcessEnv,
 ): SessionOptions | { help: string; code: number } {
@@ -98,11 +101,11 @@ export function readSession(
   }
 }
 
-function readOnly(text: string): Only | undefined {
-  const act = OUTSIDE_ACTS.find((name) => name === text);
+function parseFaultFilter(text: string): FaultFilter | undefined {
+  const act = EXTERNAL_OPERATIONS.find((name) => name === text);
   if (act !== undefined) return { act };
   for (const boundary of boundaryNames) {
-    for (const role of ROLES) {
+    for (const role of TARGET_PROCESSES) {
       if (text === `${boundary}×${role}` || text === `${boundary}x${role}`) return { boundary, role };
     }
   }

@@ -6,16 +6,16 @@ import { runWorkflowId } from '../../api/plan/naming.js';
 import type { DRPlan, DRPlanExecution, StageStatus } from '../../api/plan/types.js';
 import { QUERIES } from '../../workflows/plan/contract.js';
 import type { RunProgress, RunResult } from '../../workflows/plan/contract.js';
-import type { Endpoint } from './endpoint.js';
-import { insist } from './insist.js';
-import type { Objects } from './objects.js';
-import type { Plant } from './plant.js';
+import type { EffectEndpoint } from './endpoint.js';
+import { retryUnderFaults } from './insist.js';
+import type { ObjectTracker } from './objects.js';
+import type { SystemUnderTest } from './plant.js';
 
-export type Report = (violation: string) => void;
+export type ViolationReporter = (violation: string) => void;
 
 /** Watches the status of every execution. It may lag, but must never move backward. */
 export function watchTransitions(
-  objects: Objects,
+  objects: ObjectTracker,
   report: (name: string, violation: string) => void,
   isReset: (name: string) => boolean,
 ): void {
@@ -31,8 +31,8 @@ export function watchTransitions(
     }
     // A reset run repeats its steps.
     if (isReset(name)) return;
-    const known = itemsOf(before.status?.stageStatuses);
-    for (const [key, phase] of itemsOf(after.status?.stageStatuses)) {
+    const known = collectItemPhases(before.status?.stageStatuses);
+    for (const [key, phase] of collectItemPhases(after.status?.stageStatuses)) {
       const earlier = known.get(key);
       // A watch can skip intermediate states, so only transitions from terminal phases can be checked.
       if (earlier !== undefined && isTerminalItem(earlier) && !canTransition(earlier, phase)) {
@@ -42,7 +42,7 @@ export function watchTransitions(
   });
 }
 
-function itemsOf(stages: readonly StageStatus[] | undefined): Map<string, ItemPhase> {
+function collectItemPhases(stages: readonly StageStatus[] | undefined): Map<string, ItemPhase> {
   const items = new Map<string, ItemPhase>();
   for (const stage of stages ?? []) {
     items.set(`stage ${stage.name}`, stage.phase as ItemPhase);
@@ -59,69 +59,69 @@ function itemsOf(stages: readonly StageStatus[] | undefined): Map<string, ItemPh
 }
 
 /** Checks that each expected HTTP effect happened under exactly one idempotency key, and that no other happened. */
-export function checkEffects(
-  endpoint: Endpoint,
-  journey: string,
+export function checkHttpEffects(
+  endpoint: EffectEndpoint,
+  scenario: string,
   expected: readonly string[],
-  report: Report,
+  report: ViolationReporter,
 ): void {
   for (const path of expected) {
-    const keys = endpoint.keys(`/${journey}/${path}`);
+    const keys = endpoint.keys(`/${scenario}/${path}`);
     if (keys.length !== 1) report(`effect ${path} happened ${keys.length} times: ${keys.join(', ')}`);
   }
-  for (const path of endpoint.paths(journey)) {
+  for (const path of endpoint.paths(scenario)) {
     // A plan of the same name in another cluster uses a path prefix.
-    if (!path.startsWith(`/${journey}/`)) continue;
-    const name = path.slice(journey.length + 2);
+    if (!path.startsWith(`/${scenario}/`)) continue;
+    const name = path.slice(scenario.length + 2);
     if (!expected.includes(name)) report(`effect ${name} happened and should not have`);
   }
 }
 
 /** Checks that the plan is unlocked, and that its history has one entry for the execution with the right phase. */
-export async function checkPlan(
-  plant: Plant,
+export async function checkPlanUnlocked(
+  system: SystemUnderTest,
   plan: string,
   uid: string,
   phase: string,
-  report: Report,
+  report: ViolationReporter,
 ): Promise<void> {
-  const found = await insist(() =>
-    plant.kube.get<DRPlan>({ ...DR, kind: 'DRPlan', namespace: 'faults', name: plan }),
+  const found = await retryUnderFaults(() =>
+    system.kube.get<DRPlan>({ ...DR_API, kind: 'DRPlan', namespace: 'faults', name: plan }),
   );
   const holder = found?.status?.currentExecution;
   if (holder?.uid === uid) report(`the plan is still locked by ${holder.name}, which has finished`);
-  const rows = (found?.status?.executionHistory ?? []).filter((row) => row.uid === uid);
-  if (rows.length !== 1) report(`the plan's history has ${rows.length} entries for the execution`);
-  else if (rows[0]?.phase !== phase)
-    report(`the plan's history has phase ${rows[0]?.phase} instead of ${phase}`);
+  const entries = (found?.status?.executionHistory ?? []).filter((entry) => entry.uid === uid);
+  if (entries.length !== 1) report(`the plan's history has ${entries.length} entries for the execution`);
+  else if (entries[0]?.phase !== phase)
+    report(`the plan's history has phase ${entries[0]?.phase} instead of ${phase}`);
 }
 
-export const DR = { apiVersion: 'dr.bkbcs.tencent.com/v1alpha1' };
+export const DR_API = { apiVersion: 'dr.bkbcs.tencent.com/v1alpha1' };
 
 /**
  * Checks that the status agrees with the run in Temporal, and that no child workflow is still running. A terminated run
  * has no result to compare, but every item in the status must still be terminal.
  */
-export async function checkRun(
-  plant: Plant,
+export async function checkStatusMatchesRun(
+  system: SystemUnderTest,
   execution: DRPlanExecution,
-  report: Report,
+  report: ViolationReporter,
   closed: 'COMPLETED' | 'TERMINATED' = 'COMPLETED',
 ): Promise<void> {
   const workflowId = runWorkflowId({
-    cluster: plant.cluster,
+    cluster: system.cluster,
     namespace: 'faults',
     name: execution.metadata.name,
     uid: execution.metadata.uid ?? '',
   });
-  const handle = plant.temporal.workflow.getHandle(workflowId);
+  const handle = system.temporal.workflow.getHandle(workflowId);
   // Retry, because faults kill Temporal and the worker that a query needs.
-  const ask = async <T>(what: string, question: () => Promise<T>): Promise<T> => {
+  const retryQuery = async <T>(what: string, query: () => Promise<T>): Promise<T> => {
     let last: unknown;
     const answered = pollFor(
       what,
       () =>
-        question().catch((error: unknown) => {
+        query().catch((error: unknown) => {
           last = error;
           return undefined;
         }),
@@ -144,39 +144,40 @@ export async function checkRun(
     report(`run ${workflowId} is ${description.status.name}`);
     return;
   }
-  const shown = execution.status?.stageStatuses ?? [];
-  for (const [key, phase] of itemsOf(shown)) {
+  const statuses = execution.status?.stageStatuses ?? [];
+  for (const [key, phase] of collectItemPhases(statuses)) {
     if (!isTerminalItem(phase)) report(`${key} is ${phase} although the run has ended`);
   }
-  await checkChildren(plant, workflowId, shown.length, report);
+  await checkChildren(system, workflowId, statuses.length, report);
   if (closed === 'TERMINATED') return;
-  const result = await ask('result', () => handle.result() as Promise<RunResult>);
+  const result = await retryQuery('result', () => handle.result() as Promise<RunResult>);
   if (result.phase !== execution.status?.phase) {
     report(`the phase is ${execution.status?.phase} in status, but ${result.phase} in the run`);
   }
-  const progress = await ask('progress', () => handle.query<RunProgress>(QUERIES.progress));
-  const own = itemsOf(progress.stages);
-  const cut = new Set<string | undefined>(
-    shown.filter(({ reason }) => reason === 'StageTerminated').map(({ name }) => name),
+  const progress = await retryQuery('progress', () => handle.query<RunProgress>(QUERIES.progress));
+  const own = collectItemPhases(progress.stages);
+  const terminatedStages = new Set<string | undefined>(
+    statuses.filter(({ reason }) => reason === 'StageTerminated').map(({ name }) => name),
   );
-  for (const [key, phase] of itemsOf(execution.status?.stageStatuses)) {
-    const said = own.get(key);
+  for (const [key, phase] of collectItemPhases(execution.status?.stageStatuses)) {
+    const runPhase = own.get(key);
     // An externally terminated stage could not report its actions to the run.
-    const isTold = key.startsWith('stage ') || !cut.has(key.split(' ', 2)[1]?.split('/', 1)[0]);
-    if (isTold && said !== undefined && said !== phase)
-      report(`${key} is ${phase} in status, but ${said} in the run`);
+    const isReported =
+      key.startsWith('stage ') || !terminatedStages.has(key.split(' ', 2)[1]?.split('/', 1)[0]);
+    if (isReported && runPhase !== undefined && runPhase !== phase)
+      report(`${key} is ${phase} in status, but ${runPhase} in the run`);
   }
 }
 
 async function checkChildren(
-  plant: Plant,
+  system: SystemUnderTest,
   workflowId: string,
   stages: number,
-  report: Report,
+  report: ViolationReporter,
 ): Promise<void> {
   for (let index = 0; index < stages; index += 1) {
     for (const suffix of ['s', 'r']) {
-      const child = plant.temporal.workflow.getHandle(`${workflowId}/${suffix}${index}`);
+      const child = system.temporal.workflow.getHandle(`${workflowId}/${suffix}${index}`);
       const state = await child.describe().then(
         (found) => found.status.name,
         () => undefined,

@@ -4,18 +4,18 @@ import type { Client } from '@temporalio/client';
 import { stageWorkflowId } from '../../workflows/plan/contract.js';
 
 /** Each applies to the run's workflow, or to the workflow of its first stage. */
-export const OUTSIDE_ACTS = [
+export const EXTERNAL_OPERATIONS = [
   'terminate',
   'terminate-stage',
   'reset',
   'request-cancel',
   'request-cancel-stage',
 ] as const;
-export type OutsideAct = (typeof OUTSIDE_ACTS)[number];
+export type ExternalOperation = (typeof EXTERNAL_OPERATIONS)[number];
 
 /** A run that awaits one external operation. */
-export interface OutsideTarget {
-  act: OutsideAct;
+export interface ExternalTarget {
+  operation: ExternalOperation;
   /** Returns undefined until the workflow ID is known. */
   workflowId: () => string | undefined;
   /** Called after the operation. */
@@ -23,12 +23,16 @@ export interface OutsideTarget {
 }
 
 /** The runs that await an external operation, by scenario ID. */
-export type OutsideTargets = Map<string, OutsideTarget>;
+export type ExternalTargets = Map<string, ExternalTarget>;
 
-export async function actFromOutside(temporal: Client, workflowId: string, act: OutsideAct): Promise<void> {
+export async function performExternalOperation(
+  temporal: Client,
+  workflowId: string,
+  operation: ExternalOperation,
+): Promise<void> {
   const run = temporal.workflow.getHandle(workflowId);
   const stage = temporal.workflow.getHandle(stageWorkflowId(workflowId, 0));
-  switch (act) {
+  switch (operation) {
     case 'terminate':
       await run.terminate('a fault was injected');
       return;

@@ -1,7 +1,7 @@
 /** The plans that run under faults. Together they use every action type that has an effect. */
 import type { Action, DRPlanSpec, DRWorkflowSpec } from '../../api/plan/types.js';
 import type { Boundary } from './boundaries.js';
-import type { OutsideAct } from './outside.js';
+import type { ExternalOperation } from './outside.js';
 import { ECHOED_HEADER } from './endpoint.js';
 import { ACCOUNT, FOREIGN_NAMESPACE, SECRET } from './tenant.js';
 
@@ -15,20 +15,20 @@ export const ORDINARY_KINDS = [
   'rivals',
   'trespass',
 ] as const;
-export type JourneyKind = (typeof ORDINARY_KINDS)[number] | OutsideAct;
+export type FaultScenarioKind = (typeof ORDINARY_KINDS)[number] | ExternalOperation;
 
-export interface Definition {
+export interface ScenarioDefinition {
   workflows: Record<string, DRWorkflowSpec>;
   plan: DRPlanSpec;
 }
 
-export const SITE = 'clusternet-site-a';
+export const SITE_NAMESPACE = 'clusternet-site-a';
 
 /** Any number of faults can hit a run, and they must not exhaust its attempts. */
-const PATIENT = { limit: 100, interval: '500ms', backoffMultiplier: 1 };
+const MANY_RETRIES = { limit: 100, interval: '500ms', backoffMultiplier: 1 };
 
 /** The boundaries that each scenario kind crosses, in addition to those that every run crosses. */
-export const PASSES: Record<JourneyKind, readonly Boundary[]> = {
+export const BOUNDARIES_BY_KIND: Record<FaultScenarioKind, readonly Boundary[]> = {
   switch: ['capture', 'effect-http', 'effect-job', 'effect-object', 'finalizer'],
   short: ['effect-http', 'effect-object', 'capture', 'finalizer'],
   cancel: ['cancel', 'effect-job', 'effect-http'],
@@ -44,12 +44,16 @@ export const PASSES: Record<JourneyKind, readonly Boundary[]> = {
   'request-cancel-stage': [],
 };
 
-export function definitionOf(kind: JourneyKind, id: string, url: string): Definition {
+export function buildScenarioDefinition(
+  kind: FaultScenarioKind,
+  id: string,
+  url: string,
+): ScenarioDefinition {
   const call = (name: string, path: string, more: Partial<Action> = {}): Action => ({
     name,
     type: 'HTTP',
     timeout: '20s',
-    retryPolicy: PATIENT,
+    retryPolicy: MANY_RETRIES,
     http: {
       url: `${url}/${id}/${path}`,
       method: 'POST',
@@ -62,7 +66,7 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
     rollback: {
       type: 'HTTP',
       timeout: '20s',
-      retryPolicy: PATIENT,
+      retryPolicy: MANY_RETRIES,
       http: { url: `${url}/${id}/close`, method: 'POST' },
     },
   });
@@ -70,7 +74,7 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
     name,
     type: 'KubernetesResource',
     timeout: '20s',
-    retryPolicy: PATIENT,
+    retryPolicy: MANY_RETRIES,
     resource: { operation, manifest: text },
   });
   const configMap = (name: string, site: string): string =>
@@ -82,7 +86,7 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
     rollback: {
       type: 'KubernetesResource',
       timeout: '20s',
-      retryPolicy: PATIENT,
+      retryPolicy: MANY_RETRIES,
       resource: { operation: 'Patch', manifest: configMap(`${id}-old`, 'a') },
     },
   };
@@ -90,7 +94,7 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
     name: 'job',
     type: 'Job',
     timeout: '2m',
-    retryPolicy: PATIENT,
+    retryPolicy: MANY_RETRIES,
     job: {
       namespace: 'faults',
       template: {
@@ -126,7 +130,7 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
                 type: 'Wait',
                 timeout: '2m',
                 dependsOn: ['patch'],
-                retryPolicy: PATIENT,
+                retryPolicy: MANY_RETRIES,
                 wait: {
                   for: { apiVersion: 'v1', kind: 'ConfigMap', name: `${id}-old` },
                   condition: 'object.data.site == "b"',
@@ -138,7 +142,7 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
                 type: 'Notify',
                 timeout: '20s',
                 dependsOn: ['localize', 'subscribe', 'pause'],
-                retryPolicy: PATIENT,
+                retryPolicy: MANY_RETRIES,
                 notify: { type: 'Webhook', url: `${url}/${id}/tell`, template: 'moved', required: true },
               },
               call('done', 'done', { dependsOn: ['tell'] }),
@@ -154,9 +158,9 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
         plan: stages(['one']),
       };
     case 'trespass': {
-      const away = `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${id}-away, namespace: ${FOREIGN_NAMESPACE}}\n`;
+      const forbidden = `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${id}-away, namespace: ${FOREIGN_NAMESPACE}}\n`;
       return {
-        workflows: { [`${id}-one`]: { actions: [open, object('trespass', 'Create', away)] } },
+        workflows: { [`${id}-one`]: { actions: [open, object('trespass', 'Create', forbidden)] } },
         plan: stages(['one']),
       };
     }
@@ -189,7 +193,7 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
                 rollback: {
                   type: 'HTTP',
                   timeout: '20s',
-                  retryPolicy: PATIENT,
+                  retryPolicy: MANY_RETRIES,
                   http: { url: `${url}/${id}/unfail`, method: 'POST' },
                 },
               }),
@@ -206,11 +210,11 @@ function localization(id: string): Action {
     name: 'localize',
     type: 'Localization',
     timeout: '20s',
-    retryPolicy: PATIENT,
+    retryPolicy: MANY_RETRIES,
     localization: {
       operation: 'Create',
       name: id,
-      namespace: SITE,
+      namespace: SITE_NAMESPACE,
       overridePolicy: 'ApplyNow',
       feed: { apiVersion: 'v1', kind: 'ConfigMap', name: 'app', namespace: 'faults' },
       overrides: [{ name: 'site', type: 'MergePatch', value: '{"data": {"site": "b"}}' }],
@@ -224,7 +228,7 @@ function subscription(id: string): Action {
     type: 'Subscription',
     timeout: '60s',
     waitReady: true,
-    retryPolicy: PATIENT,
+    retryPolicy: MANY_RETRIES,
     subscription: {
       operation: 'Create',
       name: id,

@@ -17,30 +17,30 @@ import { parseKubeconfig } from '../../local/kubeconfig.js';
 import { dataPaths } from '../../local/paths.js';
 import { isPortFree } from '../../local/ports.js';
 import type { ProcessSpec } from '../../local/processes.js';
-import { readState, writeJson, writeWhole } from '../../local/state.js';
-import type { PortName, State } from '../../local/state.js';
+import { readState, writeJson, writePrivateFileAtomically } from '../../local/state.js';
+import type { PortName, LocalState } from '../../local/state.js';
 import { checkTemporal } from '../../local/temporal-server.js';
 import { compressingConverter } from '../../runtime/compression.js';
-import type { Referee, Role } from './boundaries.js';
+import type { BoundaryInterceptor, TargetProcess } from './boundaries.js';
 import { startKubeProxy } from './kube-proxy.js';
 import type { KubeProxy, Upstream } from './kube-proxy.js';
 import { recordServer } from '../support/leftovers.js';
 import { fillDisk } from './disk.js';
 import { superviseProcess } from './supervised.js';
-import type { Supervised } from './supervised.js';
+import type { SupervisedProcess } from './supervised.js';
 import { startTemporalProxy } from './temporal-proxy.js';
 import type { TemporalProxy } from './temporal-proxy.js';
 
 /** A bridge or worker and its proxies. */
-export interface Instance {
+export interface ProxiedComponent {
   name: string;
   role: 'bridge' | 'worker';
-  process: Supervised;
+  process: SupervisedProcess;
   kube: KubeProxy;
   temporal: TemporalProxy;
 }
 
-export interface Plant {
+export interface SystemUnderTest {
   /** An administrator client that bypasses the proxies. */
   kube: KubeClient;
   kubeconfig: string;
@@ -48,28 +48,32 @@ export interface Plant {
   temporal: Client;
   temporalAddress: string;
   temporalNamespace: string;
-  temporalProgram: string;
+  temporalBinary: string;
   cluster: string;
   /** Data directory. */
   root: string;
   /** The command line of the API server. */
   apiserverCommand: readonly string[];
-  instances: Instance[];
+  instances: ProxiedComponent[];
   /** The processes of a role, or only `source` if it is one of them. */
-  processes(role: Role, source?: string): Supervised[];
+  processes(role: TargetProcess, source?: string): SupervisedProcess[];
   /** Sets how far the clocks of bridges or workers are ahead, in milliseconds. */
   setClock(role: 'bridge' | 'worker', aheadMs: number): Promise<void>;
   /** Fills the data directory's disk for `ms` milliseconds. */
   fillDisk(ms: number): Promise<void>;
   /** Adds a bridge or worker. With `upstream`, it connects to another cluster. */
-  add(role: 'bridge' | 'worker', env?: Record<string, string>, upstream?: Upstream): Promise<Instance>;
-  remove(instance: Instance): Promise<void>;
+  add(
+    role: 'bridge' | 'worker',
+    env?: Record<string, string>,
+    upstream?: Upstream,
+  ): Promise<ProxiedComponent>;
+  remove(instance: ProxiedComponent): Promise<void>;
   close(): Promise<void>;
 }
 
-export interface PlantOptions {
+export interface SystemUnderTestOptions {
   dataDir: string;
-  referee: Referee;
+  intercept: BoundaryInterceptor;
   random: () => number;
   log: (line: string) => void;
   /** The initial number of bridges and of workers. */
@@ -84,8 +88,8 @@ const BRIDGE_ENV = {
   DROVER_ORPHAN_CONFIRM: '5s',
 };
 
-export async function startPlant(options: PlantOptions): Promise<Plant> {
-  const { dataDir, referee, random, log } = options;
+export async function startSystemUnderTest(options: SystemUnderTestOptions): Promise<SystemUnderTest> {
+  const { dataDir, intercept, random, log } = options;
   const paths = dataPaths(dataDir);
   const { endpoints, kubeconfig } = await up({
     dataDir,
@@ -132,13 +136,13 @@ export async function startPlant(options: PlantOptions): Promise<Plant> {
         },
       }),
     ]),
-  ) as Record<'etcd' | 'apiserver' | 'temporal', Supervised>;
+  ) as Record<'etcd' | 'apiserver' | 'temporal', SupervisedProcess>;
 
   const upstreams = {
     bridge: await readUpstream(join(paths.pki, 'bridge.kubeconfig')),
     worker: await readUpstream(join(paths.pki, 'worker.kubeconfig')),
   };
-  const instances: Instance[] = [];
+  const instances: ProxiedComponent[] = [];
   const clockFile = (role: 'bridge' | 'worker'): string => join(paths.root, `clock-${role}`);
   const counts = { bridge: 0, worker: 0 };
 
@@ -146,16 +150,16 @@ export async function startPlant(options: PlantOptions): Promise<Plant> {
     role: 'bridge' | 'worker',
     env: Record<string, string> = {},
     upstream: Upstream = upstreams[role],
-  ): Promise<Instance> {
+  ): Promise<ProxiedComponent> {
     counts[role] += 1;
     const name = `${role}-${counts[role]}`;
     const [kubeProxy, temporalProxy, ports] = await Promise.all([
-      startKubeProxy({ role, source: name, upstream, referee, random }),
-      startTemporalProxy({ role, source: name, upstream: endpoints.temporal, referee, random }),
-      portsFor(role, counts[role], state as State),
+      startKubeProxy({ role, source: name, upstream, intercept, random }),
+      startTemporalProxy({ role, source: name, upstream: endpoints.temporal, intercept, random }),
+      portsFor(role, counts[role], state as LocalState),
     ]);
     const file = join(paths.data, `${name}.kubeconfig`);
-    await writeWhole(file, plainKubeconfig(kubeProxy.url));
+    await writePrivateFileAtomically(file, plainKubeconfig(kubeProxy.url));
     const spec = childSpec(
       role,
       {
@@ -180,7 +184,7 @@ export async function startPlant(options: PlantOptions): Promise<Plant> {
         ports,
       },
     );
-    const instance: Instance = {
+    const instance: ProxiedComponent = {
       name,
       role,
       kube: kubeProxy,
@@ -197,23 +201,23 @@ export async function startPlant(options: PlantOptions): Promise<Plant> {
       ),
     };
     instances.push(instance);
-    await firstStart(instance);
+    await awaitFirstStart(instance);
     return instance;
   }
 
-  async function remove(instance: Instance): Promise<void> {
+  async function remove(instance: ProxiedComponent): Promise<void> {
     instances.splice(instances.indexOf(instance), 1);
     await instance.process.stop();
     await Promise.all([instance.kube.close(), instance.temporal.close()]);
   }
 
-  const plant: Plant = {
+  const system: SystemUnderTest = {
     kube,
     kubeconfig,
     temporal,
     temporalAddress: endpoints.temporal,
     temporalNamespace: endpoints.temporalNamespace,
-    temporalProgram: state.processes.temporal?.command[0] ?? 'temporal',
+    temporalBinary: state.processes.temporal?.command[0] ?? 'temporal',
     cluster,
     root: paths.root,
     apiserverCommand: state.processes.apiserver?.command ?? [],
@@ -224,13 +228,14 @@ export async function startPlant(options: PlantOptions): Promise<Plant> {
       const named = own.filter(({ name }) => name === source);
       return (named.length > 0 ? named : own).map((instance) => instance.process);
     },
-    setClock: (role, aheadMs) => writeWhole(clockFile(role), String(aheadMs)).catch(() => undefined),
+    setClock: (role, aheadMs) =>
+      writePrivateFileAtomically(clockFile(role), String(aheadMs)).catch(() => undefined),
     fillDisk: (ms) => fillDisk(paths.root, ms),
     add,
     remove,
     async close() {
       await Promise.all(instances.map(({ process: child }) => child.stop()));
-      for (const server of Object.values(supervised)) server.leave();
+      for (const server of Object.values(supervised)) server.detach();
       await Promise.all(instances.flatMap((instance) => [instance.kube.close(), instance.temporal.close()]));
       await connection.close();
       await saving;
@@ -243,22 +248,22 @@ export async function startPlant(options: PlantOptions): Promise<Plant> {
       await Promise.all([add('bridge'), add('worker')]);
     }
   } catch (error) {
-    await plant.close();
+    await system.close();
     throw error;
   }
-  return plant;
+  return system;
 }
 
 /** Waits for the first start with a timeout. A process that never starts is a setup error, not an injected fault. */
-async function firstStart({ name, process: child }: Instance): Promise<void> {
-  const late = new AbortController();
+async function awaitFirstStart({ name, process: child }: ProxiedComponent): Promise<void> {
+  const timeout = new AbortController();
   await Promise.race([
     child.whenReady(),
-    sleep(FIRST_START_MS, undefined, { signal: late.signal }).then(() => {
+    sleep(FIRST_START_MS, undefined, { signal: timeout.signal }).then(() => {
       throw new Error(`${name} is not ready after ${FIRST_START_MS / 1000} s`);
     }),
   ]);
-  late.abort();
+  timeout.abort();
 }
 
 const FIRST_START_MS = 120_000;
@@ -266,7 +271,7 @@ const FIRST_START_MS = 120_000;
 /** Builds the spec that restarts a server with its original command line. */
 function serverProcess(
   name: 'etcd' | 'apiserver' | 'temporal',
-  state: State,
+  state: LocalState,
   ready: () => Promise<boolean>,
 ): ProcessSpec {
   const record = state.processes[name];
@@ -301,7 +306,7 @@ const plainKubeconfig = (server: string): string =>
 async function portsFor(
   role: 'bridge' | 'worker',
   count: number,
-  state: State,
+  state: LocalState,
 ): Promise<Record<PortName, number>> {
   const ports = { ...state.ports } as Record<PortName, number>;
   if (count === 1) return ports;
@@ -315,9 +320,9 @@ async function portsFor(
 }
 
 /** Waits until all processes are ready. */
-export async function whenAllReady(plant: Plant): Promise<void> {
+export async function whenAllReady(system: SystemUnderTest): Promise<void> {
   for (const role of ['etcd', 'apiserver', 'temporal', 'bridge', 'worker'] as const) {
-    await Promise.all(plant.processes(role).map((child) => child.whenReady()));
+    await Promise.all(system.processes(role).map((child) => child.whenReady()));
   }
   await sleep(0);
 }

@@ -1,28 +1,28 @@
 /** Writes a session's report in the JSON format of a test run. */
 import { writeFile } from 'node:fs/promises';
 
-export interface SessionOutcome {
+export interface SessionSummary {
   /** The number of injected faults. */
-  struck: number;
+  injected: number;
   violations: readonly string[];
   /** Required faults that were not injected. */
   missing: readonly string[];
 }
 
 /** Writes a report with one failed test for each violation and for each gap in coverage. */
-export async function writeReport(
+export async function writeSessionReport(
   path: string,
-  { struck, violations, missing }: SessionOutcome,
+  { injected, violations, missing }: SessionSummary,
 ): Promise<void> {
   const failed = [
     ...violations.map((why) => ({ fullName: 'the guarantees hold under faults', why })),
-    ...(struck === 0 ? ['no fault was injected'] : missing).map((why) => ({
+    ...(injected === 0 ? ['no fault was injected'] : missing).map((why) => ({
       fullName: 'every boundary is covered',
       why,
     })),
   ];
   const report = {
-    numPassedTests: struck,
+    numPassedTests: injected,
     numFailedTests: failed.length,
     testResults: [
       {

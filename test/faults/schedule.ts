@@ -1,17 +1,17 @@
 /** Generates a session's fault schedule from a seed. */
-import { boundaryNames, ROLES } from './boundaries.js';
-import type { Boundary, Role, Side } from './boundaries.js';
-import type { Only } from './options.js';
-import { OUTSIDE_ACTS } from './outside.js';
-import type { OutsideAct } from './outside.js';
+import { boundaryNames, TARGET_PROCESSES } from './boundaries.js';
+import type { Boundary, TargetProcess, BoundarySide } from './boundaries.js';
+import type { FaultFilter } from './options.js';
+import { EXTERNAL_OPERATIONS } from './outside.js';
+import type { ExternalOperation } from './outside.js';
 import type { Random } from './random.js';
 import type { WatchFault } from './watch-faults.js';
 
 /** What a fault does at its boundary. */
-export type Strike =
-  | { kind: 'kill'; role: Role }
+export type FaultAction =
+  | { kind: 'kill'; role: TargetProcess }
   | { kind: 'term'; role: 'bridge' | 'worker' }
-  | { kind: 'pause'; role: Role; ms: number }
+  | { kind: 'pause'; role: TargetProcess; ms: number }
   /** The sender gets an error response. */
   | { kind: 'answer'; status: number }
   /** The connection is cut or half closed before the response. */
@@ -31,18 +31,18 @@ export type Strike =
   /** Temporal is unreachable for `ms` milliseconds. */
   | { kind: 'unreachable'; ms: number }
   /** The run is terminated, reset or cancelled directly in Temporal. */
-  | { kind: 'outside'; act: OutsideAct };
+  | { kind: 'outside'; operation: ExternalOperation };
 
-export interface Fault {
+export interface ScheduledFault {
   boundary: Boundary;
-  side: Side;
-  strike: Strike;
+  side: BoundarySide;
+  action: FaultAction;
   /** The number of matching requests to let pass first. */
   skip: number;
 }
 
 /** The boundaries that are requests to the API server. */
-const KUBE: readonly Boundary[] = [
+const KUBE_BOUNDARIES: readonly Boundary[] = [
   'stamp',
   'snapshot',
   'lock',
@@ -56,49 +56,49 @@ const KUBE: readonly Boundary[] = [
   'finalizer',
 ];
 /** The boundaries at which a run and its stage are certain to be running. */
-const INSIDE: readonly Boundary[] = ['activity-start', 'activity-completion', 'effect-http'];
+const MID_RUN_BOUNDARIES: readonly Boundary[] = ['activity-start', 'activity-completion', 'effect-http'];
 
-const sidesOf = (boundary: Boundary): readonly Side[] =>
+const sidesOf = (boundary: Boundary): readonly BoundarySide[] =>
   boundary === 'activity-start' ? ['before'] : ['before', 'after'];
 
 /** Every combination of boundary and process. */
-export const cells = (): { boundary: Boundary; role: Role }[] =>
-  boundaryNames.flatMap((boundary) => ROLES.map((role) => ({ boundary, role })));
+export const listKillCombinations = (): { boundary: Boundary; role: TargetProcess }[] =>
+  boundaryNames.flatMap((boundary) => TARGET_PROCESSES.map((role) => ({ boundary, role })));
 
 /** Whether a session has enough faults that it must cover every combination. */
-export const isLong = ({ count, only }: Pick<ScheduleOptions, 'count' | 'only'>): boolean =>
-  only === undefined && count >= cells().length * 1.3;
+export const isLongSession = ({ count, only }: Pick<ScheduleOptions, 'count' | 'only'>): boolean =>
+  only === undefined && count >= listKillCombinations().length * 1.3;
 
-export function nameOf(strike: Strike): string {
-  switch (strike.kind) {
+export function formatFaultAction(action: FaultAction): string {
+  switch (action.kind) {
     case 'kill':
-      return `kill -9 ${strike.role}`;
+      return `kill -9 ${action.role}`;
     case 'term':
-      return `SIGTERM ${strike.role}`;
+      return `SIGTERM ${action.role}`;
     case 'pause':
-      return `SIGSTOP ${strike.role}`;
+      return `SIGSTOP ${action.role}`;
     case 'answer':
-      return `response ${strike.status}`;
+      return `response ${action.status}`;
     case 'cut':
       return 'connection cut';
     case 'half-close':
       return 'connection half closed';
     case 'delay':
-      return `delay ${strike.ms / 1000} s`;
+      return `delay ${action.ms / 1000} s`;
     case 'stale':
       return 'stale write of a bridge';
     case 'clock':
-      return `clock of ${strike.role} ${strike.ms < 0 ? 'back' : 'forward'}`;
+      return `clock of ${action.role} ${action.ms < 0 ? 'back' : 'forward'}`;
     case 'disk':
       return 'disk full';
     case 'watch':
-      return `watch: ${strike.fault.kind}`;
+      return `watch: ${action.fault.kind}`;
     case 'weather':
-      return `burst of ${strike.status === 'cut' ? 'cuts' : strike.status}`;
+      return `burst of ${action.status === 'cut' ? 'cuts' : action.status}`;
     case 'unreachable':
       return 'Temporal unreachable';
     case 'outside':
-      return `external: ${strike.act}`;
+      return `external: ${action.operation}`;
   }
 }
 
@@ -106,7 +106,7 @@ export interface ScheduleOptions {
   random: Random;
   /** The number of faults. */
   count: number;
-  only?: Only | undefined;
+  only?: FaultFilter | undefined;
   /** How long a paused process stays paused, in milliseconds. */
   pauseMs: number;
   /** Whether the disk can be filled. */
@@ -114,48 +114,54 @@ export interface ScheduleOptions {
 }
 
 /** Generates the faults of a session, in order of priority. */
-export function schedule({ random, count, only, pauseMs, disk }: ScheduleOptions): Fault[] {
+export function buildFaultSchedule({
+  random,
+  count,
+  only,
+  pauseMs,
+  disk,
+}: ScheduleOptions): ScheduledFault[] {
   const skip = (): number => random.int(3);
-  const kill = (boundary: Boundary, role: Role, side?: Side): Fault => ({
+  const kill = (boundary: Boundary, role: TargetProcess, side?: BoundarySide): ScheduledFault => ({
     boundary,
     side: side ?? random.pick(sidesOf(boundary)),
-    strike: { kind: 'kill', role },
+    action: { kind: 'kill', role },
     skip: skip(),
   });
-  const at = (boundary: Boundary, strike: Strike): Fault => ({
+  const at = (boundary: Boundary, action: FaultAction): ScheduledFault => ({
     boundary,
     side: random.pick(sidesOf(boundary)),
-    strike,
+    action,
     skip: skip(),
   });
-  const outside = (act: OutsideAct): Fault => ({
-    ...at(random.pick(INSIDE), { kind: 'outside', act }),
+  const external = (operation: ExternalOperation): ScheduledFault => ({
+    ...at(random.pick(MID_RUN_BOUNDARIES), { kind: 'outside', operation }),
     // Its scenario exists only for this fault.
     skip: 0,
   });
   if (only !== undefined && 'act' in only) {
-    return Array.from({ length: count }, () => outside(only.act));
+    return Array.from({ length: count }, () => external(only.act));
   }
   if (only !== undefined) {
     return Array.from({ length: count }, (_, index) =>
       kill(only.boundary, only.role, sidesOf(only.boundary)[index % sidesOf(only.boundary).length]),
     );
   }
-  const others = (): Fault => {
-    const strike = random.pick<() => Fault>([
+  const otherFault = (): ScheduledFault => {
+    const buildFault = random.pick<() => ScheduledFault>([
       () => anywhere({ kind: 'term', role: random.pick(['bridge', 'worker']) }),
-      () => anywhere({ kind: 'pause', role: random.pick(ROLES), ms: pauseMs }),
-      () => at(random.pick(KUBE), { kind: 'answer', status: random.pick([429, 500, 503, 504]) }),
-      () => at(random.pick(KUBE), { kind: 'cut' }),
-      () => at(random.pick(TEMPORAL), { kind: 'answer', status: 503 }),
-      () => at(random.pick(TEMPORAL), { kind: 'cut' }),
+      () => anywhere({ kind: 'pause', role: random.pick(TARGET_PROCESSES), ms: pauseMs }),
+      () => at(random.pick(KUBE_BOUNDARIES), { kind: 'answer', status: random.pick([429, 500, 503, 504]) }),
+      () => at(random.pick(KUBE_BOUNDARIES), { kind: 'cut' }),
+      () => at(random.pick(TEMPORAL_BOUNDARIES), { kind: 'answer', status: 503 }),
+      () => at(random.pick(TEMPORAL_BOUNDARIES), { kind: 'cut' }),
       () => at('effect-http', { kind: random.pick(['cut', 'half-close'] as const) }),
-      () => at(random.pick([...KUBE, ...TEMPORAL]), { kind: 'half-close' }),
+      () => at(random.pick([...KUBE_BOUNDARIES, ...TEMPORAL_BOUNDARIES]), { kind: 'half-close' }),
       () => anywhere({ kind: 'delay', ms: random.pick([2000, 35_000]) }),
       () => ({
         boundary: random.pick<Boundary>(['status-write', 'lock', 'plan-end', 'run-end', 'start-recorded']),
         side: 'before',
-        strike: { kind: 'stale', ms: pauseMs * 2 },
+        action: { kind: 'stale', ms: pauseMs * 2 },
         skip: skip(),
       }),
       () =>
@@ -178,38 +184,41 @@ export function schedule({ random, count, only, pauseMs, disk }: ScheduleOptions
         }),
       () => anywhere({ kind: 'weather', status: random.pick([429, 500, 503, 'cut']), ms: 3000 }),
       () => anywhere({ kind: 'unreachable', ms: 4000 }),
-      () => outside(random.pick(OUTSIDE_ACTS)),
+      () => external(random.pick(EXTERNAL_OPERATIONS)),
     ]);
-    return strike();
+    return buildFault();
   };
-  const anywhere = (strike: Strike): Fault => at(random.pick(boundaryNames), strike);
+  const anywhere = (action: FaultAction): ScheduledFault => at(random.pick(boundaryNames), action);
 
-  const kills = random.shuffle(cells()).map(({ boundary, role }) => kill(boundary, role));
-  if (isLong({ count, only })) {
+  const kills = random.shuffle(listKillCombinations()).map(({ boundary, role }) => kill(boundary, role));
+  if (isLongSession({ count, only })) {
     // A crash leaves the most to repair after a request took effect and before its sender knows.
     for (const fault of kills) fault.side = sidesOf(fault.boundary).at(-1) ?? fault.side;
-    kills.push(...OUTSIDE_ACTS.map(outside));
+    kills.push(...EXTERNAL_OPERATIONS.map(external));
   }
   const rest = Math.max(0, count - kills.length);
   // Every combination comes first. The remaining count goes to their other sides and to the other faults.
   const second = random
     .shuffle(kills)
     .slice(0, Math.floor(rest / 3))
-    .map(({ boundary, side, strike, skip: first }): Fault => ({
+    .map(({ boundary, side, action, skip: first }): ScheduledFault => ({
       boundary,
       side: sidesOf(boundary).find((other) => other !== side) ?? side,
-      strike,
-      skip: strike.kind === 'outside' ? first : skip(),
+      action,
+      skip: action.kind === 'outside' ? first : skip(),
     }));
-  if (!isLong({ count, only })) {
+  if (!isLongSession({ count, only })) {
     // In a short session, half of the faults are kills and half are other faults.
-    const share = Math.round(count * 0.5);
-    return random.shuffle([...kills.slice(0, share), ...Array.from({ length: count - share }, others)]);
+    const killCount = Math.round(count * 0.5);
+    return random.shuffle([
+      ...kills.slice(0, killCount),
+      ...Array.from({ length: count - killCount }, otherFault),
+    ]);
   }
-  return random.shuffle([...kills, ...second, ...Array.from({ length: rest - second.length }, others)]);
+  return random.shuffle([...kills, ...second, ...Array.from({ length: rest - second.length }, otherFault)]);
 }
 
-const TEMPORAL: readonly Boundary[] = [
+const TEMPORAL_BOUNDARIES: readonly Boundary[] = [
   'start',
   'workflow-task',
   'activity-completion',

@@ -10,14 +10,14 @@ import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import type { KubeClient } from '../../kube/client.js';
 import { readClusterUid } from '../../kube/cluster-id.js';
 import { loadKubeConfig } from '../../kube/config.js';
-import { applyDefinitions, readObjects } from '../../local/apply.js';
-import { kubeconfig, parseKubeconfig } from '../../local/kubeconfig.js';
+import { applyCrds, readObjects } from '../../local/apply.js';
+import { renderKubeconfig, parseKubeconfig } from '../../local/kubeconfig.js';
 import { startDetached, stopProcess, waitReady } from '../../local/processes.js';
 import type { ProcessSpec } from '../../local/processes.js';
 import { isPortFree } from '../../local/ports.js';
-import { writeWhole } from '../../local/state.js';
-import { insistOnCreating } from './insist.js';
-import type { Plant } from './plant.js';
+import { writePrivateFileAtomically } from '../../local/state.js';
+import { createUnderFaults } from './insist.js';
+import type { SystemUnderTest } from './plant.js';
 import { createTenant } from './tenant.js';
 
 export interface SecondCluster {
@@ -26,21 +26,21 @@ export interface SecondCluster {
   stop(): Promise<void>;
 }
 
-export async function startSecondCluster(plant: Plant): Promise<SecondCluster> {
+export async function startSecondCluster(system: SystemUnderTest): Promise<SecondCluster> {
   let port = 22_000;
   while (!(await isPortFree(port))) port += 11;
-  const own = parseKubeconfig(await readFile(plant.kubeconfig, 'utf8'));
+  const own = parseKubeconfig(await readFile(system.kubeconfig, 'utf8'));
   const server = `https://127.0.0.1:${port}`;
-  const file = join(plant.root, 'second.kubeconfig');
-  await writeWhole(file, kubeconfig({ name: 'second', user: 'admin', ...own, server }));
+  const file = join(system.root, 'second.kubeconfig');
+  await writePrivateFileAtomically(file, renderKubeconfig({ name: 'second', user: 'admin', ...own, server }));
   const kube = createKubeClient(loadKubeConfig({ file }));
-  const [command = '', ...args] = plant.apiserverCommand;
+  const [command = '', ...args] = system.apiserverCommand;
   const spec: ProcessSpec = {
     name: 'apiserver',
     command,
     args: [...withOption(args, '--secure-port', String(port)), '--etcd-prefix', '/second'],
     env: { KUBECONFIG: undefined },
-    log: join(plant.root, 'logs', 'second-apiserver.log'),
+    log: join(system.root, 'logs', 'second-apiserver.log'),
     ready: async () => {
       await kube.text({ method: 'GET', path: '/readyz', timeoutMs: 2000 }, 1000);
       return true;
@@ -48,16 +48,16 @@ export async function startSecondCluster(plant: Plant): Promise<SecondCluster> {
     readyTimeoutMs: 180_000,
   };
   const record = await startDetached(spec);
-  const instances: Awaited<ReturnType<Plant['add']>>[] = [];
+  const instances: Awaited<ReturnType<SystemUnderTest['add']>>[] = [];
   const stop = async (): Promise<void> => {
-    for (const instance of instances) await plant.remove(instance);
+    for (const instance of instances) await system.remove(instance);
     await stopProcess(record, 10_000);
   };
   try {
     await waitReady(spec, record);
-    await applyDefinitions(kube, await readObjects('deploy/crds'));
+    await applyCrds(kube, await readObjects('deploy/crds'));
     for (const name of ['faults', 'default']) {
-      await insistOnCreating(() => kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
+      await createUnderFaults(() => kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
     }
     await createTenant(kube, 'faults');
     const uid = await pollFor(
@@ -66,7 +66,7 @@ export async function startSecondCluster(plant: Plant): Promise<SecondCluster> {
       60_000,
     );
     for (const role of ['bridge', 'worker'] as const) {
-      instances.push(await plant.add(role, {}, { ...own, server }));
+      instances.push(await system.add(role, {}, { ...own, server }));
     }
     return { kube, cluster: clusterId(uid), stop };
   } catch (error) {

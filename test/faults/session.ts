@@ -1,139 +1,156 @@
 /** A fault session: starts the system, runs plans under faults and collects the results. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
-import { startEndpoint } from './endpoint.js';
-import { insistOnCreating } from './insist.js';
-import { travel } from './journeys.js';
-import { watchObjects } from './objects.js';
-import type { Objects } from './objects.js';
+import { startEffectEndpoint } from './endpoint.js';
+import { createUnderFaults } from './insist.js';
+import { runFaultScenario } from './journeys.js';
+import { startObjectTracker } from './objects.js';
+import type { ObjectTracker } from './objects.js';
 import type { SessionOptions } from './options.js';
-import type { OutsideTargets } from './outside.js';
+import type { ExternalTargets } from './outside.js';
 import { watchTransitions } from './oracle.js';
-import { startPlant, whenAllReady } from './plant.js';
-import type { Plant } from './plant.js';
-import { ORDINARY_KINDS, PASSES } from './plans.js';
-import type { JourneyKind } from './plans.js';
-import { journeyOf } from './boundaries.js';
+import { startSystemUnderTest, whenAllReady } from './plant.js';
+import type { SystemUnderTest } from './plant.js';
+import { ORDINARY_KINDS, BOUNDARIES_BY_KIND } from './plans.js';
+import type { FaultScenarioKind } from './plans.js';
+import { findScenarioId } from './boundaries.js';
 import { createRandom } from './random.js';
 import type { Random } from './random.js';
-import { isLong, nameOf, schedule } from './schedule.js';
-import type { Fault } from './schedule.js';
-import { SET_PIECES } from './set-piece.js';
-import { play } from './set-pieces.js';
-import type { SetPiece } from './set-piece.js';
-import type { Stage } from './stage.js';
-import { createStriker } from './striker.js';
-import type { Striker, Struck } from './striker.js';
-import { checkSecrecyOfAll, createTenant } from './tenant.js';
+import { isLongSession, formatFaultAction, buildFaultSchedule } from './schedule.js';
+import type { ScheduledFault } from './schedule.js';
+import { SCRIPTED_SCENARIOS } from './set-piece.js';
+import { runScriptedScenario } from './set-pieces.js';
+import type { ScriptedScenario } from './set-piece.js';
+import type { FaultSessionContext } from './stage.js';
+import { createPlanFaultInjector } from './striker.js';
+import type { PlanFaultInjector, InjectedPlanFault } from './striker.js';
+import { checkClusterForLeaks, createTenant } from './tenant.js';
 
-export interface SessionOutcome {
-  struck: readonly Struck[];
+export interface PlanSessionResult {
+  injected: readonly InjectedPlanFault[];
   /** Faults that were never injected. */
-  missed: readonly Fault[];
+  missed: readonly ScheduledFault[];
   violations: string[];
   /** The number of scenarios that ran. */
-  journeys: number;
-  pieces: readonly SetPiece[];
+  scenarioCount: number;
+  scriptedScenarios: readonly ScriptedScenario[];
   notes: string[];
 }
 
 /** The session stops after this many violations. */
-const ENOUGH_VIOLATIONS = 20;
+const MAX_VIOLATIONS = 20;
 /** The kinds for boundaries that every run crosses. Short runs cross them more often. */
-const COMMON: readonly JourneyKind[] = ['short', 'short', 'switch', 'rollback'];
+const DEFAULT_KINDS: readonly FaultScenarioKind[] = ['short', 'short', 'switch', 'rollback'];
 
 /** Runs a session in its own data directory. */
-export async function runSession(
+export async function runPlanFaultSession(
   options: SessionOptions & { dataDir: string; disk: boolean },
   log: (line: string) => void,
   abort: AbortSignal,
-): Promise<SessionOutcome> {
+): Promise<PlanSessionResult> {
   const random = createRandom(options.seed);
   const live = new Set<string>();
-  const outside: OutsideTargets = new Map();
+  const externalTargets: ExternalTargets = new Map();
   const resets = new Set<string>();
   const violations: string[] = [];
-  const striker = createStriker({
-    faults: schedule({
+  const injector = createPlanFaultInjector({
+    faults: buildFaultSchedule({
       random,
       count: options.faults,
       only: options.only,
       pauseMs: options.pause * 1000,
       disk: options.disk,
     }),
-    isLive: (journey) => live.has(journey),
+    isLive: (scenario) => live.has(scenario),
     log,
-    outside,
-    restMs: 500,
+    externalTargets,
+    cooldownMs: 500,
   });
-  const weather = createRandom(options.seed + 1);
-  const chance = (): number => weather.next();
-  const endpoint = await startEndpoint(striker.referee);
-  const plant = await startPlant({
+  const burstRandom = createRandom(options.seed + 1);
+  const nextBurstRandom = (): number => burstRandom.next();
+  const endpoint = await startEffectEndpoint(injector.intercept);
+  const system = await startSystemUnderTest({
     dataDir: options.dataDir,
-    referee: striker.referee,
-    random: chance,
+    intercept: injector.intercept,
+    random: nextBurstRandom,
     log,
     replicas: options.replicas,
   });
-  let objects: Objects | undefined;
+  let objects: ObjectTracker | undefined;
   try {
-    await prepare(plant);
-    objects = await watchObjects(plant.kube);
+    await prepare(system);
+    objects = await startObjectTracker(system.kube);
     watchTransitions(
       objects,
-      (name, violation) => violations.push(`${journeyOf(name)} ${name}: ${violation}`),
-      (name) => resets.has(journeyOf(name) ?? ''),
+      (name, violation) => violations.push(`${findScenarioId(name)} ${name}: ${violation}`),
+      (name) => resets.has(findScenarioId(name) ?? ''),
     );
     log(
-      `up with ${options.replicas} bridge(s) and worker(s); ${striker.pending.length} faults, seed ${options.seed}`,
+      `up with ${options.replicas} bridge(s) and worker(s); ${injector.pending.length} faults, seed ${options.seed}`,
     );
-    striker.begin(plant);
-    const stage: Stage = { plant, endpoint, objects, outside, striker, random, log };
-    const pieces =
-      options.pieces ?? (isLong({ count: options.faults, only: options.only }) ? SET_PIECES : []);
-    for (const piece of pieces) {
-      log(`scripted scenario ${piece}`);
+    injector.begin(system);
+    const context: FaultSessionContext = {
+      system,
+      endpoint,
+      objects,
+      externalTargets,
+      injector,
+      random,
+      log,
+    };
+    const scriptedScenarios =
+      options.pieces ??
+      (isLongSession({ count: options.faults, only: options.only }) ? SCRIPTED_SCENARIOS : []);
+    for (const scripted of scriptedScenarios) {
+      log(`scripted scenario ${scripted}`);
       const report = (violation: string): void => {
-        violations.push(`scripted scenario ${piece}: ${violation}`);
+        violations.push(`scripted scenario ${scripted}: ${violation}`);
         log(`VIOLATION ${violations.at(-1)}`);
       };
-      await play(piece, stage, report).catch((error: unknown) => {
+      await runScriptedScenario(scripted, context, report).catch((error: unknown) => {
         report(errorMessage(error));
       });
     }
     const end = Date.now() + options.seconds * 1000;
-    const journeys = await goOn(stage, {
+    const scenarioCount = await runScenarios(context, {
       live,
       resets,
       violations,
       atOnce: options.journeys,
       kinds: options.kinds,
-      isOver: () => abort.aborted || Date.now() > end || violations.length >= ENOUGH_VIOLATIONS,
+      isOver: () => abort.aborted || Date.now() > end || violations.length >= MAX_VIOLATIONS,
     });
-    await checkSecrecyOfAll(plant, (violation) => violations.push(violation));
-    const notes = [...plant.instances.map((instance) => instance.process), ...servers(plant)].flatMap(
-      ({ name, ownDeaths }) => (ownDeaths === 0 ? [] : [`${name} exited unexpectedly ${ownDeaths} times`]),
+    await checkClusterForLeaks(system, (violation) => violations.push(violation));
+    const notes = [...system.instances.map((instance) => instance.process), ...servers(system)].flatMap(
+      ({ name, unexpectedExits }) =>
+        unexpectedExits === 0 ? [] : [`${name} exited unexpectedly ${unexpectedExits} times`],
     );
-    return { struck: striker.struck, missed: striker.pending, violations, journeys, pieces, notes };
+    return {
+      injected: injector.injected,
+      missed: injector.pending,
+      violations,
+      scenarioCount,
+      scriptedScenarios,
+      notes,
+    };
   } finally {
-    striker.stop();
+    injector.stop();
     await objects?.close();
-    await plant.close();
+    await system.close();
     await endpoint.close();
   }
 }
 
-const servers = (plant: Plant) =>
-  (['etcd', 'apiserver', 'temporal'] as const).flatMap((role) => plant.processes(role));
+const servers = (system: SystemUnderTest) =>
+  (['etcd', 'apiserver', 'temporal'] as const).flatMap((role) => system.processes(role));
 
-async function prepare({ kube }: Plant): Promise<void> {
-  await insistOnCreating(() =>
+async function prepare({ kube }: SystemUnderTest): Promise<void> {
+  await createUnderFaults(() =>
     kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'faults' } }),
   );
   await createTenant(kube, 'faults');
   // The Manifest that the Subscriptions distribute.
-  await insistOnCreating(() =>
+  await createUnderFaults(() =>
     kube.create({
       apiVersion: 'apps.clusternet.io/v1alpha1',
       kind: 'Manifest',
@@ -158,42 +175,43 @@ async function prepare({ kube }: Plant): Promise<void> {
   );
 }
 
-interface Travelling {
+interface ScenarioLoopOptions {
   live: Set<string>;
   /** The scenarios whose run is reset. */
   resets: Set<string>;
   violations: string[];
   atOnce: number;
   /** If set, only these kinds run. */
-  kinds: readonly JourneyKind[] | undefined;
+  kinds: readonly FaultScenarioKind[] | undefined;
   isOver: () => boolean;
 }
 
 /** Starts scenarios until every fault is injected or the time is up, then waits for the running ones. */
-async function goOn(
-  stage: Stage,
-  { live, resets, violations, atOnce, kinds, isOver }: Travelling,
+async function runScenarios(
+  context: FaultSessionContext,
+  { live, resets, violations, atOnce, kinds, isOver }: ScenarioLoopOptions,
 ): Promise<number> {
-  const { plant, striker, log } = stage;
+  const { system, injector, log } = context;
   const running = new Map<string, Promise<void>>();
   let count = 0;
-  while (striker.pending.length > 0 && !isOver()) {
+  while (injector.pending.length > 0 && !isOver()) {
     if (running.size >= atOnce) {
       await Promise.race([...running.values(), sleep(1000)]);
       continue;
     }
     count += 1;
     const id = `j${count}`;
-    const kind = kinds === undefined ? wantedKind(striker.pending, stage.random) : stage.random.pick(kinds);
+    const kind =
+      kinds === undefined ? chooseScenarioKind(injector.pending, context.random) : context.random.pick(kinds);
     live.add(id);
     if (kind === 'reset') resets.add(id);
     const report = (violation: string): void => {
-      violations.push(`${id} (${kind}): ${violation}; faults: ${strikesOf(striker, id)}`);
+      violations.push(`${id} (${kind}): ${violation}; faults: ${describeInjectedFaults(injector, id)}`);
       log(`VIOLATION ${violations.at(-1)}`);
     };
     running.set(
       id,
-      travel(kind, id, stage, report)
+      runFaultScenario(kind, id, context, report)
         .catch((error: unknown) => {
           report(errorMessage(error));
         })
@@ -203,23 +221,23 @@ async function goOn(
         }),
     );
   }
-  striker.stop();
-  log(`${striker.struck.length} faults injected; waiting for ${running.size} running plans`);
-  await whenAllReady(plant);
+  injector.stop();
+  log(`${injector.injected.length} faults injected; waiting for ${running.size} running plans`);
+  await whenAllReady(system);
   await Promise.all(running.values());
   return count;
 }
 
 /** Chooses a scenario kind that crosses the boundary of a random pending fault. */
-function wantedKind(pending: readonly Fault[], random: Random): JourneyKind {
+function chooseScenarioKind(pending: readonly ScheduledFault[], random: Random): FaultScenarioKind {
   const fault = random.pick(pending);
-  if (fault.strike.kind === 'outside') return fault.strike.act;
-  const kinds = ORDINARY_KINDS.filter((kind) => PASSES[kind].includes(fault.boundary));
-  return random.pick(kinds.length > 0 ? kinds : COMMON);
+  if (fault.action.kind === 'outside') return fault.action.operation;
+  const kinds = ORDINARY_KINDS.filter((kind) => BOUNDARIES_BY_KIND[kind].includes(fault.boundary));
+  return random.pick(kinds.length > 0 ? kinds : DEFAULT_KINDS);
 }
 
-const strikesOf = (striker: Striker, journey: string): string =>
-  striker.struck
-    .filter((strike) => strike.journey === journey)
-    .map(({ fault }) => `${nameOf(fault.strike)} ${fault.side} ${fault.boundary}`)
+const describeInjectedFaults = (injector: PlanFaultInjector, scenario: string): string =>
+  injector.injected
+    .filter((injected) => injected.scenario === scenario)
+    .map(({ fault }) => `${formatFaultAction(fault.action)} ${fault.side} ${fault.boundary}`)
     .join(', ') || 'none directly';

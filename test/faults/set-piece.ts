@@ -1,2 +1,2 @@
-export const SET_PIECES = ['foreign-temporal', 'empty-temporal', 'two-clusters'] as const;
-export type SetPiece = (typeof SET_PIECES)[number];
+export const SCRIPTED_SCENARIOS = ['foreign-temporal', 'empty-temporal', 'two-clusters'] as const;
+export type ScriptedScenario = (typeof SCRIPTED_SCENARIOS)[number];

@@ -18,47 +18,51 @@ import type { ProcessSpec } from '../../local/processes.js';
 import { isPortFree } from '../../local/ports.js';
 import { checkTemporal } from '../../local/temporal-server.js';
 import { compressingConverter } from '../../runtime/compression.js';
-import { insist, insistOnCreating } from './insist.js';
-import { checkEffects, checkPlan, checkRun, DR } from './oracle.js';
-import type { Report } from './oracle.js';
+import { retryUnderFaults, createUnderFaults } from './insist.js';
+import { checkHttpEffects, checkPlanUnlocked, checkStatusMatchesRun, DR_API } from './oracle.js';
+import type { ViolationReporter } from './oracle.js';
 import { startSecondCluster } from './second-cluster.js';
-import type { SetPiece } from './set-piece.js';
-import type { Stage } from './stage.js';
-import { definitionOf } from './plans.js';
-import type { JourneyKind } from './plans.js';
+import type { ScriptedScenario } from './set-piece.js';
+import type { FaultSessionContext } from './stage.js';
+import { buildScenarioDefinition } from './plans.js';
+import type { FaultScenarioKind } from './plans.js';
 
 const NAMESPACE = 'faults';
-const END_MS = 300_000;
+const TIMEOUT_MS = 300_000;
 /** The bridge sweeps for orphans every 15 s and cancels them 5 s later, so this covers two sweeps. */
-const SWEPT_MS = 45_000;
+const SWEEP_WAIT_MS = 45_000;
 
 /** Runs a scripted scenario and reports its violations. */
-export async function play(piece: SetPiece, stage: Stage, report: Report): Promise<void> {
-  switch (piece) {
+export async function runScriptedScenario(
+  scenario: ScriptedScenario,
+  context: FaultSessionContext,
+  report: ViolationReporter,
+): Promise<void> {
+  switch (scenario) {
     case 'empty-temporal':
-      await otherTemporal(stage, report, { restart: true });
+      await runWithOtherTemporal(context, report, { restart: true });
       return;
     case 'foreign-temporal':
-      await otherTemporal(stage, report, { restart: false });
+      await runWithOtherTemporal(context, report, { restart: false });
       return;
     case 'two-clusters':
-      await twoClusters(stage, report);
+      await runWithTwoClusters(context, report);
   }
 }
 
 const dr = (kind: string, name: string, spec: unknown): KubeObject => ({
-  ...DR,
+  ...DR_API,
   kind,
   metadata: { name, namespace: NAMESPACE },
   spec,
 });
-const executionKey = (name: string) => ({ ...DR, kind: 'DRPlanExecution', namespace: NAMESPACE, name });
+const executionKey = (name: string) => ({ ...DR_API, kind: 'DRPlanExecution', namespace: NAMESPACE, name });
 
 /** Creates a plan, its workflows and one execution. */
-async function begin(kube: KubeClient, kind: JourneyKind, id: string, url: string): Promise<void> {
+async function startPlan(kube: KubeClient, kind: FaultScenarioKind, id: string, url: string): Promise<void> {
   for (const name of [`${id}-old`, `${id}-had`]) {
     const metadata = { name, namespace: NAMESPACE };
-    await insistOnCreating(() =>
+    await createUnderFaults(() =>
       kube.create(
         { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { site: 'a' } },
         {
@@ -67,50 +71,50 @@ async function begin(kube: KubeClient, kind: JourneyKind, id: string, url: strin
       ),
     );
   }
-  const definition = definitionOf(kind, id, url);
+  const definition = buildScenarioDefinition(kind, id, url);
   for (const [name, spec] of Object.entries(definition.workflows)) {
-    await insistOnCreating(() => kube.create(dr('DRWorkflow', name, spec)));
+    await createUnderFaults(() => kube.create(dr('DRWorkflow', name, spec)));
   }
-  await insistOnCreating(() => kube.create(dr('DRPlan', id, definition.plan)));
+  await createUnderFaults(() => kube.create(dr('DRPlan', id, definition.plan)));
   await pollFor(
     `plan ${id} is Ready`,
     async () => {
-      const plan = await insist(() =>
-        kube.get<DRPlan>({ ...DR, kind: 'DRPlan', namespace: NAMESPACE, name: id }),
+      const plan = await retryUnderFaults(() =>
+        kube.get<DRPlan>({ ...DR_API, kind: 'DRPlan', namespace: NAMESPACE, name: id }),
       );
       return plan?.status?.phase === 'Ready' ? true : undefined;
     },
-    END_MS,
+    TIMEOUT_MS,
   );
   const spec = { planRef: id, operationType: 'Execute' };
-  await insistOnCreating(() => kube.create(dr('DRPlanExecution', `${id}-x`, spec)));
+  await createUnderFaults(() => kube.create(dr('DRPlanExecution', `${id}-x`, spec)));
 }
 
 async function read(kube: KubeClient, name: string): Promise<DRPlanExecution> {
-  const found = await insist(() => kube.get<DRPlanExecution>(executionKey(name)));
+  const found = await retryUnderFaults(() => kube.get<DRPlanExecution>(executionKey(name)));
   if (found === undefined) throw new Error(`execution ${name} no longer exists`);
   return found;
 }
-const shows = (
+const awaitExecution = (
   kube: KubeClient,
   name: string,
   what: string,
-  is: (execution: DRPlanExecution) => boolean,
+  matches: (execution: DRPlanExecution) => boolean,
 ): Promise<DRPlanExecution> => {
   let last: DRPlanExecution | undefined;
   return pollFor(
     () => `${name} ${what}: ${JSON.stringify(last?.status)}`,
     async () => {
       last = await read(kube, name);
-      return is(last) ? last : undefined;
+      return matches(last) ? last : undefined;
     },
-    END_MS,
+    TIMEOUT_MS,
   );
 };
-const ended = (kube: KubeClient, name: string): Promise<DRPlanExecution> =>
-  shows(kube, name, 'has finished', ({ status }) => isTerminalExecution(status?.phase));
+const awaitFinished = (kube: KubeClient, name: string): Promise<DRPlanExecution> =>
+  awaitExecution(kube, name, 'has finished', ({ status }) => isTerminalExecution(status?.phase));
 const cancel = (kube: KubeClient, name: string): Promise<unknown> =>
-  insist(() =>
+  retryUnderFaults(() =>
     kube.patch(
       executionKey(name),
       { metadata: { annotations: { [ANNOTATIONS.cancel]: 'true' } } },
@@ -124,23 +128,23 @@ const progressing = ({ status }: DRPlanExecution) =>
  * One run is active and recorded. For a second run, the bridge is interrupted between starting and recording it. The
  * bridge then connects to another Temporal server that has neither run. It must not start them there or fail them.
  */
-async function otherTemporal(
-  { plant, endpoint, objects, striker, log }: Stage,
-  report: Report,
+async function runWithOtherTemporal(
+  { system, endpoint, objects, injector, log }: FaultSessionContext,
+  report: ViolationReporter,
   { restart }: { restart: boolean },
 ): Promise<void> {
-  const { kube } = plant;
+  const { kube } = system;
   const [first, second] = restart ? ['j9001', 'j9002'] : ['j9003', 'j9004'];
-  const other = await startTemporal(plant.temporalProgram, plant.root, plant.temporalNamespace);
+  const other = await startTemporal(system.temporalBinary, system.root, system.temporalNamespace);
   try {
-    await begin(kube, 'cancel', first, endpoint.url);
+    await startPlan(kube, 'cancel', first, endpoint.url);
     await pollFor(
       `the Job of ${first} exists`,
       () => (objects.names('Job', `${first}-`).length > 0 ? true : undefined),
-      END_MS,
+      TIMEOUT_MS,
     );
-    const bridges = plant.instances.filter(({ role }) => role === 'bridge');
-    const trapped = striker.trap('start', 'after', second, async () => {
+    const bridges = system.instances.filter(({ role }) => role === 'bridge');
+    const trapped = injector.trap('start', 'after', second, async () => {
       for (const { process: bridge, temporal } of bridges) {
         if (restart) {
           bridge.hold();
@@ -151,23 +155,23 @@ async function otherTemporal(
       }
       return { kind: 'cut' };
     });
-    await begin(kube, 'short', second, endpoint.url);
+    await startPlan(kube, 'short', second, endpoint.url);
     await trapped;
     log(`the bridge connects to another Temporal, ${restart ? 'after a restart' : 'without a restart'}`);
     for (const name of [`${first}-x`, `${second}-x`]) {
-      await shows(
+      await awaitExecution(
         kube,
         name,
         'shows TemporalMismatch',
         (execution) => progressing(execution)?.reason === 'TemporalMismatch',
       );
     }
-    await sleep(SWEPT_MS);
+    await sleep(SWEEP_WAIT_MS);
     for (const name of [`${first}-x`, `${second}-x`]) {
       const { status, metadata } = await read(kube, name);
       if (isTerminalExecution(status?.phase)) report(`${name} is ${status?.phase}: ${status?.message}`);
       const workflowId = runWorkflowId({
-        cluster: plant.cluster,
+        cluster: system.cluster,
         namespace: NAMESPACE,
         name,
         uid: metadata.uid ?? '',
@@ -182,66 +186,75 @@ async function otherTemporal(
       if (state !== undefined) report(`${name} was started in the other Temporal too, and is ${state} there`);
     }
     for (const { process: bridge, temporal } of bridges) {
-      temporal.redirect(plant.temporalAddress);
+      temporal.redirect(system.temporalAddress);
       if (restart) await bridge.kill('SIGKILL');
     }
-    const done = await ended(kube, `${second}-x`);
+    const done = await awaitFinished(kube, `${second}-x`);
     if (done.status?.phase !== 'Succeeded')
       report(`${second}-x is ${done.status?.phase}: ${done.status?.message}`);
     await cancel(kube, `${first}-x`);
-    const stopped = await ended(kube, `${first}-x`);
+    const stopped = await awaitFinished(kube, `${first}-x`);
     if (stopped.status?.phase !== 'Cancelled')
       report(`${first}-x is ${stopped.status?.phase} after its cancellation`);
     for (const [id, execution] of [
       [first, stopped],
       [second, done],
     ] as const) {
-      checkEffects(endpoint, id, ['open'], report);
-      await checkPlan(plant, id, execution.metadata.uid ?? '', execution.status?.phase ?? '', report);
-      await checkRun(plant, execution, report);
+      checkHttpEffects(endpoint, id, ['open'], report);
+      await checkPlanUnlocked(
+        system,
+        id,
+        execution.metadata.uid ?? '',
+        execution.status?.phase ?? '',
+        report,
+      );
+      await checkStatusMatchesRun(system, execution, report);
     }
   } finally {
-    for (const { temporal } of plant.instances) temporal.redirect(plant.temporalAddress);
+    for (const { temporal } of system.instances) temporal.redirect(system.temporalAddress);
     await other.stop();
   }
 }
 
 /** Plans and executions have the same names in two clusters that share a Temporal namespace. */
-async function twoClusters({ plant, endpoint, objects, log }: Stage, report: Report): Promise<void> {
+async function runWithTwoClusters(
+  { system, endpoint, objects, log }: FaultSessionContext,
+  report: ViolationReporter,
+): Promise<void> {
   const id = 'j9005';
-  await begin(plant.kube, 'cancel', id, endpoint.url);
+  await startPlan(system.kube, 'cancel', id, endpoint.url);
   await pollFor(
     `the Job of ${id} exists`,
     () => (objects.names('Job', `${id}-`).length > 0 ? true : undefined),
-    END_MS,
+    TIMEOUT_MS,
   );
-  const second = await startSecondCluster(plant);
+  const second = await startSecondCluster(system);
   try {
     log(`a second cluster ${second.cluster} is ready`);
-    const uid = (await read(plant.kube, `${id}-x`)).metadata.uid ?? '';
-    await begin(second.kube, 'short', id, `${endpoint.url}/second`);
-    const other = await ended(second.kube, `${id}-x`);
+    const uid = (await read(system.kube, `${id}-x`)).metadata.uid ?? '';
+    await startPlan(second.kube, 'short', id, `${endpoint.url}/second`);
+    const other = await awaitFinished(second.kube, `${id}-x`);
     if (other.status?.phase !== 'Succeeded') {
       report(`in the second cluster it is ${other.status?.phase}: ${other.status?.message}`);
     }
     const workflowId = other.status?.temporal?.workflowId ?? '';
     if (!workflowId.startsWith(`dr/${second.cluster}/`))
       report(`run ${workflowId} does not belong to the second cluster`);
-    checkEffects(endpoint, `second/${id}`, ['open'], report);
+    checkHttpEffects(endpoint, `second/${id}`, ['open'], report);
     // Neither bridge may treat the other's runs as orphans, and a deletion in one cluster must not affect the other.
-    await insist(() => second.kube.delete(executionKey(`${id}-x`)).then(() => undefined));
-    await sleep(SWEPT_MS);
-    const mine = await read(plant.kube, `${id}-x`);
-    if (mine.metadata.uid !== uid || mine.status?.phase !== 'Running') {
-      report(`in the first cluster it is ${mine.status?.phase}: ${mine.status?.message}`);
+    await retryUnderFaults(() => second.kube.delete(executionKey(`${id}-x`)).then(() => undefined));
+    await sleep(SWEEP_WAIT_MS);
+    const original = await read(system.kube, `${id}-x`);
+    if (original.metadata.uid !== uid || original.status?.phase !== 'Running') {
+      report(`in the first cluster it is ${original.status?.phase}: ${original.status?.message}`);
     }
-    await cancel(plant.kube, `${id}-x`);
-    const stopped = await ended(plant.kube, `${id}-x`);
+    await cancel(system.kube, `${id}-x`);
+    const stopped = await awaitFinished(system.kube, `${id}-x`);
     if (stopped.status?.phase !== 'Cancelled')
       report(`${id}-x is ${stopped.status?.phase} after its cancellation`);
-    checkEffects(endpoint, id, ['open'], report);
-    await checkPlan(plant, id, uid, 'Cancelled', report);
-    await checkRun(plant, stopped, report);
+    checkHttpEffects(endpoint, id, ['open'], report);
+    await checkPlanUnlocked(system, id, uid, 'Cancelled', report);
+    await checkStatusMatchesRun(system, stopped, report);
   } finally {
     await second.stop();
   }
@@ -249,7 +262,7 @@ async function twoClusters({ plant, endpoint, objects, log }: Stage, report: Rep
 
 /** Starts an empty Temporal server. */
 async function startTemporal(
-  program: string,
+  binary: string,
   root: string,
   namespace: string,
 ): Promise<{ address: string; client: Client; stop: () => Promise<void> }> {
@@ -260,7 +273,7 @@ async function startTemporal(
   await mkdir(join(root, 'logs'), { recursive: true });
   const spec: ProcessSpec = {
     name: 'temporal',
-    command: program,
+    command: binary,
     args: [
       ...['server', 'start-dev', '--ip', '127.0.0.1', '--port', String(port), '--headless'],
       ...['--http-port', String(port + 1), '--metrics-port', String(port + 2)],

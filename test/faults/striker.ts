@@ -1,75 +1,93 @@
 /** Injects the scheduled faults as requests cross their boundaries. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pollFor } from '../support/poll.js';
-import type { Boundary, Referee, Passage, Role, Ruling, Side } from './boundaries.js';
+import type {
+  Boundary,
+  BoundaryInterceptor,
+  BoundaryEvent,
+  TargetProcess,
+  InterceptDecision,
+  BoundarySide,
+} from './boundaries.js';
 import { PASS } from './boundaries.js';
-import { actFromOutside } from './outside.js';
-import type { OutsideTargets } from './outside.js';
-import type { Plant } from './plant.js';
-import { nameOf } from './schedule.js';
-import type { Fault } from './schedule.js';
+import { performExternalOperation } from './outside.js';
+import type { ExternalTargets } from './outside.js';
+import type { SystemUnderTest } from './plant.js';
+import { formatFaultAction } from './schedule.js';
+import type { ScheduledFault } from './schedule.js';
 
 /** A fault that was injected into an active run. */
-export interface Struck {
-  fault: Fault;
-  journey: string;
+export interface InjectedPlanFault {
+  fault: ScheduledFault;
+  scenario: string;
   at: Date;
   /** Milliseconds until the same scenario next crossed a boundary. */
   resumedMs?: number;
 }
 
-export interface Striker {
-  referee: Referee;
-  readonly pending: readonly Fault[];
-  readonly struck: readonly Struck[];
+export interface PlanFaultInjector {
+  intercept: BoundaryInterceptor;
+  readonly pending: readonly ScheduledFault[];
+  readonly injected: readonly InjectedPlanFault[];
   /** Runs `work` once, when the scenario first crosses the boundary. Resolves when `work` has finished. */
-  trap(boundary: Boundary, side: Side, journey: string, work: () => Promise<Ruling>): Promise<void>;
+  trap(
+    boundary: Boundary,
+    side: BoundarySide,
+    scenario: string,
+    work: () => Promise<InterceptDecision>,
+  ): Promise<void>;
   /** Faults are injected only between `begin` and `stop`. */
-  begin(plant: Plant): void;
+  begin(activeSystem: SystemUnderTest): void;
   stop(): void;
 }
 
-export interface StrikerOptions {
-  faults: readonly Fault[];
-  isLive: (journey: string) => boolean;
+export interface PlanFaultInjectorOptions {
+  faults: readonly ScheduledFault[];
+  isLive: (scenario: string) => boolean;
   log: (line: string) => void;
   /** The runs that await an external operation. */
-  outside: OutsideTargets;
+  externalTargets: ExternalTargets;
   /** The minimum time between two exclusive faults, in milliseconds. */
-  restMs: number;
+  cooldownMs: number;
 }
 
-export function createStriker({ faults, isLive, log, outside, restMs }: StrikerOptions): Striker {
+export function createPlanFaultInjector({
+  faults,
+  isLive,
+  log,
+  externalTargets,
+  cooldownMs,
+}: PlanFaultInjectorOptions): PlanFaultInjector {
   const pending = [...faults];
-  const struck: Struck[] = [];
-  const traps = new Map<string, () => Promise<Ruling>>();
-  const trapKey = (boundary: Boundary, side: Side, journey: string): string =>
-    `${journey} ${side} ${boundary}`;
-  let plant: Plant | undefined;
-  let restUntil = 0;
+  const injected: InjectedPlanFault[] = [];
+  const traps = new Map<string, () => Promise<InterceptDecision>>();
+  const trapKey = (boundary: Boundary, side: BoundarySide, scenario: string): string =>
+    `${scenario} ${side} ${boundary}`;
+  let activeSystem: SystemUnderTest | undefined;
+  let cooldownUntil = 0;
   let isBusy = false;
 
   /** Whether a fault can be injected now without overlapping the previous one. */
-  function isPossible({ strike }: Fault, on: Plant, passage: Passage): boolean {
-    switch (strike.kind) {
+  function canInject({ action }: ScheduledFault, system: SystemUnderTest, event: BoundaryEvent): boolean {
+    switch (action.kind) {
       case 'kill':
       case 'term':
       case 'pause':
       case 'clock':
-        return !isBusy && Date.now() >= restUntil && isUp(on, strike.role, passage);
+        return !isBusy && Date.now() >= cooldownUntil && isUp(system, action.role, event);
       case 'stale':
-        return !isBusy && Date.now() >= restUntil && passage.source.startsWith('bridge-');
+        return !isBusy && Date.now() >= cooldownUntil && event.source.startsWith('bridge-');
       case 'unreachable':
       case 'weather':
       case 'disk':
-        return !isBusy && Date.now() >= restUntil;
+        return !isBusy && Date.now() >= cooldownUntil;
       case 'outside': {
-        const target = outside.get(passage.journey);
+        const target = externalTargets.get(event.scenario);
         return (
           !isBusy &&
-          Date.now() >= restUntil &&
-          isUp(on, 'temporal', passage) &&
-          target?.act === strike.act &&
+          Date.now() >= cooldownUntil &&
+          isUp(system, 'temporal', event) &&
+          target?.operation === action.operation &&
           target.workflowId() !== undefined
         );
       }
@@ -81,76 +99,80 @@ export function createStriker({ faults, isLive, log, outside, restMs }: StrikerO
         return true;
     }
   }
-  const isUp = (on: Plant, role: Role, passage: Passage): boolean =>
-    (['etcd', 'apiserver', 'temporal'] as const).every((server) => on.processes(server)[0]?.ready) &&
-    on.processes(role, passage.source).every((child) => child.ready);
+  const isUp = (system: SystemUnderTest, role: TargetProcess, event: BoundaryEvent): boolean =>
+    (['etcd', 'apiserver', 'temporal'] as const).every((server) => system.processes(server)[0]?.ready) &&
+    system.processes(role, event.source).every((child) => child.ready);
 
-  async function execute(fault: Fault, on: Plant, passage: Passage): Promise<Ruling> {
-    const { strike } = fault;
-    switch (strike.kind) {
+  async function inject(
+    fault: ScheduledFault,
+    system: SystemUnderTest,
+    event: BoundaryEvent,
+  ): Promise<InterceptDecision> {
+    const { action } = fault;
+    switch (action.kind) {
       case 'kill':
       case 'term': {
-        const signal = strike.kind === 'kill' ? 'SIGKILL' : 'SIGTERM';
-        const deaths = on.processes(strike.role, passage.source).map((child) => child.kill(signal));
+        const signal = action.kind === 'kill' ? 'SIGKILL' : 'SIGTERM';
+        const exits = system.processes(action.role, event.source).map((child) => child.kill(signal));
         // A process that is shutting down may need this response first.
         if (signal === 'SIGTERM') return PASS;
-        await Promise.all(deaths);
-        return endsHere(strike.role, passage) ? { kind: 'cut' } : PASS;
+        await Promise.all(exits);
+        return breaksConnection(action.role, event) ? { kind: 'cut' } : PASS;
       }
       case 'pause': {
-        const children = on.processes(strike.role, passage.source);
+        const children = system.processes(action.role, event.source);
         for (const child of children) child.pause();
-        void sleep(strike.ms).then(() => {
+        void sleep(action.ms).then(() => {
           for (const child of children) child.resume();
         });
         return PASS;
       }
       case 'answer':
-        return { kind: 'answer', status: strike.status };
+        return { kind: 'answer', status: action.status };
       case 'cut':
       case 'half-close':
-        return { kind: strike.kind };
+        return { kind: action.kind };
       case 'delay':
-        await sleep(strike.ms);
+        await sleep(action.ms);
         return PASS;
       case 'stale': {
-        const children = on.processes('bridge', passage.source);
+        const children = system.processes('bridge', event.source);
         for (const child of children) child.pause();
-        await sleep(strike.ms);
+        await sleep(action.ms);
         for (const child of children) child.resume();
         return PASS;
       }
       case 'clock':
-        await on.setClock(strike.role, strike.ms);
+        await system.setClock(action.role, action.ms);
         return PASS;
       case 'disk':
-        void on.fillDisk(strike.ms);
+        void system.fillDisk(action.ms);
         return PASS;
       case 'watch':
-        for (const { kube } of on.instances) kube.strikeWatches(strike.fault);
+        for (const { kube } of system.instances) kube.injectWatchFault(action.fault);
         return PASS;
       case 'weather':
-        for (const { kube } of on.instances) {
-          const { status } = strike;
-          const ruling: Ruling = status === 'cut' ? { kind: 'cut' } : { kind: 'answer', status };
-          kube.weather({ until: Date.now() + strike.ms, share: 0.6, ruling });
+        for (const { kube } of system.instances) {
+          const { status } = action;
+          const decision: InterceptDecision = status === 'cut' ? { kind: 'cut' } : { kind: 'answer', status };
+          kube.setErrorBurst({ until: Date.now() + action.ms, fraction: 0.6, decision });
         }
         return PASS;
       case 'unreachable':
-        for (const { temporal } of on.instances) {
-          temporal.weather({ until: Date.now() + strike.ms, share: 1 });
+        for (const { temporal } of system.instances) {
+          temporal.setErrorBurst({ until: Date.now() + action.ms, fraction: 1 });
         }
         return PASS;
       case 'outside': {
-        const target = outside.get(passage.journey);
-        outside.delete(passage.journey);
+        const target = externalTargets.get(event.scenario);
+        externalTargets.delete(event.scenario);
         const workflowId = target?.workflowId();
         if (workflowId === undefined)
-          throw new Error(`${passage.journey} has no run for the external operation`);
+          throw new Error(`${event.scenario} has no run for the external operation`);
         await pollFor(
-          `${strike.act} of ${workflowId}`,
+          `${action.operation} of ${workflowId}`,
           () =>
-            actFromOutside(on.temporal, workflowId, strike.act).then(
+            performExternalOperation(system.temporal, workflowId, action.operation).then(
               () => true,
               () => undefined,
             ),
@@ -163,44 +185,42 @@ export function createStriker({ faults, isLive, log, outside, restMs }: StrikerO
 
   return {
     pending,
-    struck,
-    begin: (on) => {
-      plant = on;
+    injected,
+    begin: (system) => {
+      activeSystem = system;
     },
     stop: () => {
-      plant = undefined;
+      activeSystem = undefined;
     },
-    trap: (boundary, side, journey, work) =>
+    trap: (boundary, side, scenario, work) =>
       new Promise((resolve, reject) => {
-        traps.set(trapKey(boundary, side, journey), async () => {
+        traps.set(trapKey(boundary, side, scenario), async () => {
           try {
-            const ruling = await work();
+            const decision = await work();
             resolve();
-            return ruling;
+            return decision;
           } catch (error) {
             reject(error instanceof Error ? error : new Error(String(error)));
             return PASS;
           }
         });
       }),
-    async referee(passage) {
-      const key = trapKey(passage.boundary, passage.side, passage.journey);
+    async intercept(event) {
+      const key = trapKey(event.boundary, event.side, event.scenario);
       const trap = traps.get(key);
       if (trap !== undefined) {
         traps.delete(key);
         return trap();
       }
-      for (const earlier of struck) {
-        if (earlier.journey !== passage.journey || earlier.resumedMs !== undefined) continue;
+      for (const earlier of injected) {
+        if (earlier.scenario !== event.scenario || earlier.resumedMs !== undefined) continue;
         earlier.resumedMs = Date.now() - earlier.at.getTime();
       }
-      const on = plant;
-      if (on === undefined || !isLive(passage.journey)) return PASS;
+      const system = activeSystem;
+      if (system === undefined || !isLive(event.scenario)) return PASS;
       const index = pending.findIndex(
         (fault) =>
-          fault.boundary === passage.boundary &&
-          fault.side === passage.side &&
-          isPossible(fault, on, passage),
+          fault.boundary === event.boundary && fault.side === event.side && canInject(fault, system, event),
       );
       const fault = pending[index];
       if (fault === undefined) return PASS;
@@ -209,18 +229,18 @@ export function createStriker({ faults, isLive, log, outside, restMs }: StrikerO
         return PASS;
       }
       pending.splice(index, 1);
-      struck.push({ fault, journey: passage.journey, at: new Date() });
+      injected.push({ fault, scenario: event.scenario, at: new Date() });
       log(
-        `${String(struck.length).padStart(3)}  ${nameOf(fault.strike)} ${fault.side} ${fault.boundary} of ${passage.journey} (${passage.what})`,
+        `${String(injected.length).padStart(3)}  ${formatFaultAction(fault.action)} ${fault.side} ${fault.boundary} of ${event.scenario} (${event.description})`,
       );
-      const takesAway = TAKES_AWAY.has(fault.strike.kind);
-      if (takesAway) isBusy = true;
+      const isExclusive = EXCLUSIVE_FAULTS.has(fault.action.kind);
+      if (isExclusive) isBusy = true;
       try {
-        return await execute(fault, on, passage);
+        return await inject(fault, system, event);
       } finally {
-        if (takesAway) {
+        if (isExclusive) {
           isBusy = false;
-          restUntil = Date.now() + restMs;
+          cooldownUntil = Date.now() + cooldownMs;
         }
       }
     },
@@ -228,7 +248,7 @@ export function createStriker({ faults, isLive, log, outside, restMs }: StrikerO
 }
 
 /** Faults that must not overlap. A fault that affects only its own request does not block others. */
-const TAKES_AWAY: ReadonlySet<Fault['strike']['kind']> = new Set([
+const EXCLUSIVE_FAULTS: ReadonlySet<ScheduledFault['action']['kind']> = new Set([
   'kill',
   'term',
   'pause',
@@ -240,10 +260,10 @@ const TAKES_AWAY: ReadonlySet<Fault['strike']['kind']> = new Set([
 ]);
 
 /** Whether killing the process breaks the request's connection, because the process is its sender or receiver. */
-function endsHere(role: Role, { boundary, source }: Passage): boolean {
+function breaksConnection(role: TargetProcess, { boundary, source }: BoundaryEvent): boolean {
   if (source.startsWith(role)) return true;
   if (boundary === 'effect-http') return false;
-  const isTemporal = [
+  const temporalBoundaries = [
     'start',
     'workflow-task',
     'activity-start',
@@ -251,5 +271,5 @@ function endsHere(role: Role, { boundary, source }: Passage): boolean {
     'mirror-step',
     'cancel',
   ];
-  return isTemporal.includes(boundary) ? role === 'temporal' : role === 'apiserver';
+  return temporalBoundaries.includes(boundary) ? role === 'temporal' : role === 'apiserver';
 }

@@ -2,15 +2,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
 import { startDetached, stopProcess, waitReady } from '../../local/processes.js';
 import type { ProcessSpec } from '../../local/processes.js';
-import { isAlive } from '../../local/state.js';
+import { isRecordedProcessAlive } from '../../local/state.js';
 import type { ProcessRecord } from '../../local/state.js';
 
 /** A process that is restarted whenever it exits. */
-export interface Supervised {
+export interface SupervisedProcess {
   name: string;
   /** Whether it is known to be ready. */
   readonly ready: boolean;
-  readonly ownDeaths: number;
+  readonly unexpectedExits: number;
   whenReady(): Promise<void>;
   /** Resolves when the process has exited. It is restarted automatically. */
   kill(signal: 'SIGKILL' | 'SIGTERM'): Promise<void>;
@@ -25,7 +25,7 @@ export interface Supervised {
   /** Stops the process permanently. */
   stop(): Promise<void>;
   /** Stops supervising the process and leaves it running. */
-  leave(): void;
+  detach(): void;
 }
 
 export interface SuperviseOptions {
@@ -36,18 +36,18 @@ export interface SuperviseOptions {
   label?: string;
 }
 
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** The grace period between SIGTERM and SIGKILL, as in deploy/programs. */
 const GRACE_MS = 45_000;
 
 /** Starts the process unless it is running, and restarts it whenever it exits. */
-export function superviseProcess(initial: ProcessSpec, options: SuperviseOptions): Supervised {
+export function superviseProcess(initial: ProcessSpec, options: SuperviseOptions): SupervisedProcess {
   const name = options.label ?? initial.name;
   const { log } = options;
   let spec = initial;
   let record = options.running;
   let ready = record !== undefined;
-  let ownDeaths = 0;
+  let unexpectedExits = 0;
   let expected = record === undefined;
   let held = false;
   let isOver = false;
@@ -55,17 +55,17 @@ export function superviseProcess(initial: ProcessSpec, options: SuperviseOptions
 
   async function loop(): Promise<void> {
     while (!isOver) {
-      if (!(await isAlive(record))) {
+      if (!(await isRecordedProcessAlive(record))) {
         if (isOver) return;
         ready = false;
         if (!expected) {
-          ownDeaths += 1;
+          unexpectedExits += 1;
           log(`${name} exited unexpectedly`);
         }
         expected = true;
         if (!held) await bringUp();
       }
-      await sleep(LOOK_MS);
+      await sleep(POLL_MS);
     }
   }
 
@@ -87,25 +87,25 @@ export function superviseProcess(initial: ProcessSpec, options: SuperviseOptions
     }
   }
 
-  const looking = loop();
+  const supervising = loop();
   return {
     name,
     get ready() {
       return ready;
     },
-    get ownDeaths() {
-      return ownDeaths;
+    get unexpectedExits() {
+      return unexpectedExits;
     },
     whenReady: () => (ready ? Promise.resolve() : new Promise((resolve) => waiting.push(resolve))),
     async kill(signal) {
       const victim = record;
-      if (victim === undefined || !(await isAlive(victim))) return;
+      if (victim === undefined || !(await isRecordedProcessAlive(victim))) return;
       expected = true;
       ready = false;
       process.kill(victim.pid, signal);
-      const patience = Date.now() + GRACE_MS;
-      while (await isAlive(victim)) {
-        if (signal === 'SIGTERM' && Date.now() >= patience) {
+      const deadline = Date.now() + GRACE_MS;
+      while (await isRecordedProcessAlive(victim)) {
+        if (signal === 'SIGTERM' && Date.now() >= deadline) {
           log(`${name} is still running ${GRACE_MS / 1000} s after SIGTERM; killing it`);
           return this.kill('SIGKILL');
         }
@@ -130,9 +130,9 @@ export function superviseProcess(initial: ProcessSpec, options: SuperviseOptions
     async stop() {
       isOver = true;
       await stopProcess(record, 10_000);
-      await looking;
+      await supervising;
     },
-    leave() {
+    detach() {
       isOver = true;
     },
   };

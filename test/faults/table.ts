@@ -1,50 +1,52 @@
-import { boundaryNames, ROLES } from './boundaries.js';
-import type { Boundary, Role } from './boundaries.js';
-import { cells, nameOf } from './schedule.js';
-import type { Struck } from './striker.js';
+import { boundaryNames, TARGET_PROCESSES } from './boundaries.js';
+import type { Boundary, TargetProcess } from './boundaries.js';
+import { listKillCombinations, formatFaultAction } from './schedule.js';
+import type { InjectedPlanFault } from './striker.js';
 
 /** The combinations of boundary and process for which no kill was injected. */
-export const emptyCells = (struck: readonly Struck[]): { boundary: Boundary; role: Role }[] =>
-  cells().filter(
+export const findUncoveredCombinations = (
+  injected: readonly InjectedPlanFault[],
+): { boundary: Boundary; role: TargetProcess }[] =>
+  listKillCombinations().filter(
     ({ boundary, role }) =>
-      !struck.some(
-        ({ fault: { boundary: at, strike } }) =>
-          at === boundary && strike.kind === 'kill' && strike.role === role,
+      !injected.some(
+        ({ fault: { boundary: at, action } }) =>
+          at === boundary && action.kind === 'kill' && action.role === role,
       ),
   );
 
 /** Formats a session's tables: kills by boundary and process, and other faults by kind. */
-export function tables(struck: readonly Struck[]): string {
-  const kills = struck.filter(({ fault }) => fault.strike.kind === 'kill');
+export function formatFaultTables(injected: readonly InjectedPlanFault[]): string {
+  const kills = injected.filter(({ fault }) => fault.action.kind === 'kill');
   const rows = boundaryNames.map((boundary) => [
     boundary,
-    ...ROLES.map((role) => {
+    ...TARGET_PROCESSES.map((role) => {
       const here = kills.filter(
         ({ fault }) =>
-          fault.boundary === boundary && fault.strike.kind === 'kill' && fault.strike.role === role,
+          fault.boundary === boundary && fault.action.kind === 'kill' && fault.action.role === role,
       );
       const before = here.filter(({ fault }) => fault.side === 'before').length;
       return here.length === 0 ? '–' : `${before}+${here.length - before}`;
     }),
   ]);
   const others = new Map<string, { count: number; boundaries: Set<string> }>();
-  for (const { fault } of struck) {
-    if (fault.strike.kind === 'kill') continue;
-    const entry = others.get(nameOf(fault.strike)) ?? { count: 0, boundaries: new Set() };
+  for (const { fault } of injected) {
+    if (fault.action.kind === 'kill') continue;
+    const entry = others.get(formatFaultAction(fault.action)) ?? { count: 0, boundaries: new Set() };
     entry.count += 1;
     entry.boundaries.add(`${fault.boundary}`);
-    others.set(nameOf(fault.strike), entry);
+    others.set(formatFaultAction(fault.action), entry);
   }
-  const resumed = struck.flatMap(({ resumedMs }) => (resumedMs === undefined ? [] : [resumedMs]));
+  const resumed = injected.flatMap(({ resumedMs }) => (resumedMs === undefined ? [] : [resumedMs]));
   resumed.sort((a, b) => a - b);
-  const at = (share: number): string =>
-    ((resumed[Math.min(resumed.length - 1, Math.floor(resumed.length * share))] ?? 0) / 1000).toFixed(1);
+  const at = (quantile: number): string =>
+    ((resumed[Math.min(resumed.length - 1, Math.floor(resumed.length * quantile))] ?? 0) / 1000).toFixed(1);
   return [
     'kill -9, by boundary and process: before + after the receiver got the request',
-    grid([['', ...ROLES], ...rows]),
+    formatGrid([['', ...TARGET_PROCESSES], ...rows]),
     '',
     'other faults, and the number of boundaries that they hit',
-    grid(
+    formatGrid(
       [...others]
         .sort(([a], [b]) => a.localeCompare(b))
         .map(([name, { count, boundaries }]) => [name, String(count), `at ${boundaries.size}`]),
@@ -54,7 +56,7 @@ export function tables(struck: readonly Struck[]): string {
   ].join('\n');
 }
 
-function grid(rows: readonly (readonly string[])[]): string {
+function formatGrid(rows: readonly (readonly string[])[]): string {
   const widths = (rows[0] ?? []).map((_, column) =>
     Math.max(...rows.map((row) => (row[column] ?? '').length)),
   );

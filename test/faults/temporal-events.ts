@@ -2,78 +2,86 @@
 import { gunzipSync } from 'node:zlib';
 import proto from '@temporalio/proto';
 import type { temporal } from '@temporalio/proto';
-import { journeyOf } from './boundaries.js';
-import type { Boundary, Side } from './boundaries.js';
+import { findScenarioId } from './boundaries.js';
+import type { Boundary, BoundarySide } from './boundaries.js';
 
 const api = proto.temporal.api.workflowservice.v1;
 
-export interface TemporalEvent {
+export interface TemporalBoundaryEvent {
   boundary: Boundary;
-  side: Side;
-  journey: string;
-  what: string;
+  side: BoundarySide;
+  scenario: string;
+  description: string;
 }
 
 /** Classifies the calls of one client. */
 export interface TemporalReader {
   /** Called with the request before it is forwarded. */
-  before(method: string, request: Buffer): TemporalEvent | undefined;
+  before(method: string, request: Buffer): TemporalBoundaryEvent | undefined;
   /** Called with a successful response before it is returned to the client. */
-  after(method: string, request: Buffer, response: Buffer): TemporalEvent[];
+  after(method: string, request: Buffer, response: Buffer): TemporalBoundaryEvent[];
 }
 
 interface KnownTask {
-  journey: string;
+  scenario: string;
   activity: string;
 }
 
-const KNOWN_TASKS = 5000;
+const MAX_KNOWN_TASKS = 5000;
 
 export function createTemporalReader(role: 'bridge' | 'worker'): TemporalReader {
   const tasks = new Map<string, KnownTask>();
 
-  function learn(token: Uint8Array, workflowId: string, activity: string): string | undefined {
-    const journey = journeyOf(workflowId);
-    if (journey === undefined) return undefined;
-    tasks.set(keyOf(token), { journey, activity });
-    if (tasks.size > KNOWN_TASKS) tasks.delete(tasks.keys().next().value ?? '');
-    return journey;
+  function trackTask(token: Uint8Array, workflowId: string, activity: string): string | undefined {
+    const scenario = findScenarioId(workflowId);
+    if (scenario === undefined) return undefined;
+    tasks.set(keyOf(token), { scenario, activity });
+    if (tasks.size > MAX_KNOWN_TASKS) tasks.delete(tasks.keys().next().value ?? '');
+    return scenario;
   }
 
-  function started(task: temporal.api.workflowservice.v1.IPollActivityTaskQueueResponse): TemporalEvent[] {
+  function started(
+    task: temporal.api.workflowservice.v1.IPollActivityTaskQueueResponse,
+  ): TemporalBoundaryEvent[] {
     if (task.taskToken === undefined || task.taskToken === null || task.taskToken.length === 0) return [];
     const workflowId = task.workflowExecution?.workflowId ?? '';
     const activity = task.activityType?.name ?? '';
-    const journey = learn(task.taskToken, workflowId, activity);
-    if (journey === undefined || role === 'bridge') return [];
-    return [{ boundary: 'activity-start', side: 'before', journey, what: `${activity} of ${workflowId}` }];
+    const scenario = trackTask(task.taskToken, workflowId, activity);
+    if (scenario === undefined || role === 'bridge') return [];
+    return [
+      { boundary: 'activity-start', side: 'before', scenario, description: `${activity} of ${workflowId}` },
+    ];
   }
 
-  function completed(method: string, request: Buffer, side: Side): TemporalEvent | undefined {
+  function completed(method: string, request: Buffer, side: BoundarySide): TemporalBoundaryEvent | undefined {
     switch (method) {
       case 'RespondWorkflowTaskCompleted': {
         if (role === 'bridge') return undefined;
         const { taskToken } = api.RespondWorkflowTaskCompletedRequest.decode(request);
         const task = tasks.get(keyOf(taskToken));
-        return task && { boundary: 'workflow-task', side, journey: task.journey, what: method };
+        return task && { boundary: 'workflow-task', side, scenario: task.scenario, description: method };
       }
       case 'RespondActivityTaskCompleted': {
         const { taskToken } = api.RespondActivityTaskCompletedRequest.decode(request);
         const task = tasks.get(keyOf(taskToken));
         const boundary = role === 'bridge' ? 'mirror-step' : 'activity-completion';
-        return task && { boundary, side, journey: task.journey, what: `${method} of ${task.activity}` };
+        return (
+          task && { boundary, side, scenario: task.scenario, description: `${method} of ${task.activity}` }
+        );
       }
       case 'StartWorkflowExecution': {
         const { workflowId } = api.StartWorkflowExecutionRequest.decode(request);
-        const journey = journeyOf(workflowId);
-        return journey === undefined ? undefined : { boundary: 'start', side, journey, what: workflowId };
+        const scenario = findScenarioId(workflowId);
+        return scenario === undefined
+          ? undefined
+          : { boundary: 'start', side, scenario, description: workflowId };
       }
       case 'SignalWorkflowExecution': {
         const { workflowExecution, signalName } = api.SignalWorkflowExecutionRequest.decode(request);
-        const journey = journeyOf(workflowExecution?.workflowId ?? '');
-        return journey === undefined || signalName !== 'cancel'
+        const scenario = findScenarioId(workflowExecution?.workflowId ?? '');
+        return scenario === undefined || signalName !== 'cancel'
           ? undefined
-          : { boundary: 'cancel', side, journey, what: `signal ${signalName}` };
+          : { boundary: 'cancel', side, scenario, description: `signal ${signalName}` };
       }
       default:
         return undefined;
@@ -91,14 +99,14 @@ export function createTemporalReader(role: 'bridge' | 'worker'): TemporalReader 
         case 'PollWorkflowTaskQueue': {
           const task = api.PollWorkflowTaskQueueResponse.decode(response);
           if (task.taskToken.length > 0) {
-            learn(task.taskToken, task.workflowExecution?.workflowId ?? '', '');
+            trackTask(task.taskToken, task.workflowExecution?.workflowId ?? '', '');
           }
           return events;
         }
         case 'RespondWorkflowTaskCompleted': {
           const answer = api.RespondWorkflowTaskCompletedResponse.decode(response);
           const next = answer.workflowTask;
-          if (next?.taskToken) learn(next.taskToken, next.workflowExecution?.workflowId ?? '', '');
+          if (next?.taskToken) trackTask(next.taskToken, next.workflowExecution?.workflowId ?? '', '');
           return [...events, ...answer.activityTasks.flatMap(started)];
         }
         default:
@@ -109,7 +117,7 @@ export function createTemporalReader(role: 'bridge' | 'worker'): TemporalReader 
 }
 
 /** The first message of a gRPC body. */
-export function messageOf(body: Buffer, encoding: string | undefined): Buffer {
+export function readGrpcMessage(body: Buffer, encoding: string | undefined): Buffer {
   if (body.length < 5) return Buffer.alloc(0);
   const message = body.subarray(5, 5 + body.readUInt32BE(1));
   return body[0] === 1 && encoding === 'gzip' ? gunzipSync(message) : message;

@@ -11,9 +11,9 @@ import type {
   ServerHttp2Stream,
 } from 'node:http2';
 import type { AddressInfo } from 'node:net';
-import type { Referee, Ruling } from './boundaries.js';
-import { createTemporalReader, messageOf } from './temporal-events.js';
-import type { TemporalEvent } from './temporal-events.js';
+import type { BoundaryInterceptor, InterceptDecision } from './boundaries.js';
+import { createTemporalReader, readGrpcMessage } from './temporal-events.js';
+import type { TemporalBoundaryEvent } from './temporal-events.js';
 
 export interface TemporalProxy {
   /** `HOST:PORT`. */
@@ -21,7 +21,7 @@ export interface TemporalProxy {
   /** Switches to another server, and cuts open calls. */
   redirect(address: string): void;
   /** Fails a fraction of all calls with UNAVAILABLE until the given time. */
-  weather(weather: { until: number; share: number } | undefined): void;
+  setErrorBurst(errorBurst: { until: number; fraction: number } | undefined): void;
   close(): Promise<void>;
 }
 
@@ -30,11 +30,11 @@ export interface TemporalProxyOptions {
   source: string;
   /** `HOST:PORT` of the server. */
   upstream: string;
-  referee: Referee;
+  intercept: BoundaryInterceptor;
   random: () => number;
 }
 
-interface Answer {
+interface GrpcResponse {
   headers: IncomingHttpHeaders;
   body: Buffer;
   trailers: IncomingHttpHeaders;
@@ -44,11 +44,11 @@ const UNAVAILABLE = '14';
 
 /** Starts a proxy on a free loopback port. */
 export async function startTemporalProxy(options: TemporalProxyOptions): Promise<TemporalProxy> {
-  const { role, source, referee } = options;
+  const { role, source, intercept } = options;
   const reader = createTemporalReader(role);
   const sessions = new Set<ServerHttp2Session>();
   let upstream = options.upstream;
-  let weather: { until: number; share: number } | undefined;
+  let errorBurst: { until: number; fraction: number } | undefined;
   let session: ClientHttp2Session | undefined;
 
   function upstreamSession(): ClientHttp2Session {
@@ -62,27 +62,31 @@ export async function startTemporalProxy(options: TemporalProxyOptions): Promise
     return opened;
   }
 
-  function call(headers: IncomingHttpHeaders, body: Buffer, stream: ServerHttp2Stream): Promise<Answer> {
+  function call(
+    headers: IncomingHttpHeaders,
+    body: Buffer,
+    stream: ServerHttp2Stream,
+  ): Promise<GrpcResponse> {
     return new Promise((resolve, reject) => {
       const outgoing = upstreamSession().request(forwarded(headers));
-      const answer: Answer = { headers: {}, body: Buffer.alloc(0), trailers: {} };
+      const response: GrpcResponse = { headers: {}, body: Buffer.alloc(0), trailers: {} };
       const chunks: Buffer[] = [];
       // Cancel the call, so that Temporal does not hand a task to a disconnected client.
-      const gone = (): void => outgoing.close(constants.NGHTTP2_CANCEL);
-      stream.once('close', gone);
+      const abort = (): void => outgoing.close(constants.NGHTTP2_CANCEL);
+      stream.once('close', abort);
       outgoing.on('response', (received) => {
-        answer.headers = received;
+        response.headers = received;
       });
       outgoing.on('trailers', (received) => {
-        answer.trailers = received;
+        response.trailers = received;
       });
       outgoing.on('data', (chunk: Buffer) => chunks.push(chunk));
       outgoing.on('error', reject);
       outgoing.on('close', () => {
-        stream.off('close', gone);
-        answer.body = Buffer.concat(chunks);
-        if (answer.headers[':status'] === undefined) reject(new Error('no response from Temporal'));
-        else resolve(answer);
+        stream.off('close', abort);
+        response.body = Buffer.concat(chunks);
+        if (response.headers[':status'] === undefined) reject(new Error('no response from Temporal'));
+        else resolve(response);
       });
       outgoing.end(body);
     });
@@ -91,26 +95,26 @@ export async function startTemporalProxy(options: TemporalProxyOptions): Promise
   async function handle(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): Promise<void> {
     const method = String(headers[':path']).split('/').at(-1) ?? '';
     const body = await readAll(stream);
-    const request = messageOf(body, headers['grpc-encoding'] as string | undefined);
-    const pass = async (event: TemporalEvent): Promise<boolean> =>
-      obey(await referee({ ...event, source }), stream);
+    const request = readGrpcMessage(body, headers['grpc-encoding'] as string | undefined);
+    const pass = async (event: TemporalBoundaryEvent): Promise<boolean> =>
+      applyDecision(await intercept({ ...event, source }), stream);
 
-    if (weather !== undefined && Date.now() < weather.until && options.random() < weather.share) {
-      obey({ kind: 'answer', status: 503 }, stream);
+    if (errorBurst !== undefined && Date.now() < errorBurst.until && options.random() < errorBurst.fraction) {
+      applyDecision({ kind: 'answer', status: 503 }, stream);
       return;
     }
     const before = reader.before(method, request);
     if (before !== undefined && !(await pass(before))) return;
-    const answer = await call(headers, body, stream);
+    const response = await call(headers, body, stream);
     if (stream.destroyed) return;
-    const status = answer.trailers['grpc-status'] ?? answer.headers['grpc-status'];
+    const status = response.trailers['grpc-status'] ?? response.headers['grpc-status'];
     if (status === '0') {
-      const encoding = answer.headers['grpc-encoding'] as string | undefined;
-      for (const event of reader.after(method, request, messageOf(answer.body, encoding))) {
+      const encoding = response.headers['grpc-encoding'] as string | undefined;
+      for (const event of reader.after(method, request, readGrpcMessage(response.body, encoding))) {
         if (!(await pass(event))) return;
       }
     }
-    respond(stream, answer);
+    respond(stream, response);
   }
 
   const server = createServer();
@@ -122,7 +126,7 @@ export async function startTemporalProxy(options: TemporalProxyOptions): Promise
   server.on('stream', (stream, headers) => {
     stream.on('error', () => undefined);
     handle(stream, headers).catch(() => {
-      obey({ kind: 'answer', status: 503 }, stream);
+      applyDecision({ kind: 'answer', status: 503 }, stream);
     });
   });
   await new Promise<void>((resolve) => {
@@ -140,8 +144,8 @@ export async function startTemporalProxy(options: TemporalProxyOptions): Promise
       upstream = address;
       cutAll();
     },
-    weather: (next) => {
-      weather = next;
+    setErrorBurst: (next) => {
+      errorBurst = next;
     },
     close: () =>
       new Promise((resolve) => {
@@ -154,9 +158,9 @@ export async function startTemporalProxy(options: TemporalProxyOptions): Promise
 }
 
 /** Applies a decision, and returns whether to continue with the call. */
-function obey(ruling: Ruling, stream: ServerHttp2Stream): boolean {
+function applyDecision(decision: InterceptDecision, stream: ServerHttp2Stream): boolean {
   if (stream.destroyed || stream.closed) return false;
-  switch (ruling.kind) {
+  switch (decision.kind) {
     case 'pass':
       return true;
     case 'cut':
@@ -182,17 +186,17 @@ function obey(ruling: Ruling, stream: ServerHttp2Stream): boolean {
   }
 }
 
-function respond(stream: ServerHttp2Stream, answer: Answer): void {
-  const headers = withoutPseudo(answer.headers);
-  if (answer.headers['grpc-status'] !== undefined) {
+function respond(stream: ServerHttp2Stream, response: GrpcResponse): void {
+  const headers = withoutPseudoHeaders(response.headers);
+  if (response.headers['grpc-status'] !== undefined) {
     stream.respond({ ':status': 200, ...headers }, { endStream: true });
     return;
   }
   stream.respond({ ':status': 200, ...headers }, { waitForTrailers: true });
   stream.on('wantTrailers', () => {
-    stream.sendTrailers(withoutPseudo(answer.trailers));
+    stream.sendTrailers(withoutPseudoHeaders(response.trailers));
   });
-  stream.end(answer.body);
+  stream.end(response.body);
 }
 
 const forwarded = (headers: IncomingHttpHeaders): OutgoingHttpHeaders => {
@@ -200,7 +204,7 @@ const forwarded = (headers: IncomingHttpHeaders): OutgoingHttpHeaders => {
   return rest;
 };
 
-const withoutPseudo = (headers: IncomingHttpHeaders): OutgoingHttpHeaders =>
+const withoutPseudoHeaders = (headers: IncomingHttpHeaders): OutgoingHttpHeaders =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => !name.startsWith(':')));
 
 async function readAll(stream: ServerHttp2Stream): Promise<Buffer> {

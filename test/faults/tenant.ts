@@ -6,9 +6,9 @@ import { API_VERSION } from '../../api/core/group.js';
 import type { KubeClient } from '../../kube/client.js';
 import { createAccount } from '../support/accounts.js';
 import { historyTexts } from '../support/histories.js';
-import { insist, insistOnCreating } from './insist.js';
-import type { Report } from './oracle.js';
-import type { Plant } from './plant.js';
+import { retryUnderFaults, createUnderFaults } from './insist.js';
+import type { ViolationReporter } from './oracle.js';
+import type { SystemUnderTest } from './plant.js';
 
 /**
  * The ServiceAccount of plans that do not use the controller's identity. It has permissions only in its own namespace.
@@ -20,12 +20,12 @@ export const SECRET = { name: 'credentials', key: 'token' };
 export const FOREIGN_NAMESPACE = 'default';
 
 const CANARY = 'canary-5e1f6b0a9c3d';
-const FORMS = [CANARY, Buffer.from(CANARY).toString('base64').replace(/=+$/, '').slice(0, -1)];
+const CANARY_ENCODINGS = [CANARY, Buffer.from(CANARY).toString('base64').replace(/=+$/, '').slice(0, -1)];
 
 /** Creates the ServiceAccount and the Secret in the plans' namespace. */
 export async function createTenant(kube: KubeClient, namespace: string): Promise<void> {
   const every = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
-  await insistOnCreating(() =>
+  await createUnderFaults(() =>
     createAccount(kube, { namespace, name: ACCOUNT }, [
       { apiGroups: [''], resources: ['configmaps'], verbs: every },
       { apiGroups: ['batch'], resources: ['jobs'], verbs: every },
@@ -33,7 +33,7 @@ export async function createTenant(kube: KubeClient, namespace: string): Promise
       { apiGroups: [''], resources: ['secrets'], resourceNames: [SECRET.name], verbs: ['get'] },
     ]),
   );
-  await insistOnCreating(() =>
+  await createUnderFaults(() =>
     kube.create({
       apiVersion: 'v1',
       kind: 'Secret',
@@ -44,23 +44,26 @@ export async function createTenant(kube: KubeClient, namespace: string): Promise
 }
 
 /** Checks that the secret appears in neither the execution nor the history of its run. */
-export async function checkSecrecy(
-  plant: Plant,
+export async function checkRunForLeaks(
+  system: SystemUnderTest,
   { name, object, workflowId }: { name: string; object: unknown; workflowId: string },
-  report: Report,
+  report: ViolationReporter,
 ): Promise<void> {
-  look(`execution ${name}`, JSON.stringify(object), report);
+  checkForLeak(`execution ${name}`, JSON.stringify(object), report);
   // Retry, because faults kill Temporal.
   const texts = await pollFor(
     `the history of ${workflowId}`,
-    () => historyTexts(plant.temporal, workflowId).catch(() => undefined),
+    () => historyTexts(system.temporal, workflowId).catch(() => undefined),
     300_000,
   );
-  look(`the history of ${workflowId}`, texts, report);
+  checkForLeak(`the history of ${workflowId}`, texts, report);
 }
 
 /** Checks that the secret does not appear in plans, executions, snapshots, Events, ConfigMaps, Jobs or logs. */
-export async function checkSecrecyOfAll(plant: Plant, report: Report): Promise<void> {
+export async function checkClusterForLeaks(
+  system: SystemUnderTest,
+  report: ViolationReporter,
+): Promise<void> {
   for (const [apiVersion, kind] of [
     [API_VERSION, 'DRPlan'],
     [API_VERSION, 'DRPlanExecution'],
@@ -69,15 +72,16 @@ export async function checkSecrecyOfAll(plant: Plant, report: Report): Promise<v
     ['v1', 'ConfigMap'],
     ['batch/v1', 'Job'],
   ] as const) {
-    const { items } = await insist(() => plant.kube.list({ apiVersion, kind }));
-    for (const item of items) look(`${kind} ${item.metadata.name}`, JSON.stringify(item), report);
+    const { items } = await retryUnderFaults(() => system.kube.list({ apiVersion, kind }));
+    for (const item of items) checkForLeak(`${kind} ${item.metadata.name}`, JSON.stringify(item), report);
   }
-  const logs = join(plant.root, 'logs');
-  for (const file of await readdir(logs)) look(file, await readFile(join(logs, file), 'utf8'), report);
+  const logs = join(system.root, 'logs');
+  for (const file of await readdir(logs))
+    checkForLeak(file, await readFile(join(logs, file), 'utf8'), report);
 }
 
-function look(where: string, text: string, report: Report): void {
-  const at = Math.max(...FORMS.map((form) => text.indexOf(form)));
+function checkForLeak(where: string, text: string, report: ViolationReporter): void {
+  const at = Math.max(...CANARY_ENCODINGS.map((form) => text.indexOf(form)));
   if (at < 0) return;
   const before = text.slice(Math.max(0, at - 100), at).replaceAll(/\s+/g, ' ');
   report(`${where} contains a secret, after: ${before}`);

@@ -8,13 +8,13 @@ import { applyObject } from '../../local/apply.js';
 import { CertificateAuthority } from '../../local/certificates.js';
 
 /** A write that an API server is about to store. */
-export interface Write {
+export interface InterceptedWrite {
   server: string;
   operation: string;
   isStatus: boolean;
   object: KubeObject & { status?: { phase?: string; status?: string } };
   /** The currently stored object. */
-  previous: Write['object'] | undefined;
+  previous: InterceptedWrite['object'] | undefined;
 }
 
 interface Review {
@@ -22,8 +22,8 @@ interface Review {
     uid: string;
     operation: string;
     subResource?: string;
-    object: Write['object'] | null;
-    oldObject: Write['object'];
+    object: InterceptedWrite['object'] | null;
+    oldObject: InterceptedWrite['object'];
   };
 }
 
@@ -33,13 +33,13 @@ interface Review {
  *
  * @param admit returns false to fail the write as if the server were unavailable
  */
-export async function layTripwire(
+export async function installWriteInterceptor(
   servers: Record<string, KubeClient>,
   { folder, resources }: { folder: string; resources: readonly string[] },
-  admit: (write: Write) => Promise<boolean>,
+  admit: (write: InterceptedWrite) => Promise<boolean>,
 ): Promise<void> {
-  const authority = await CertificateAuthority.open(folder, 'tripwire-ca');
-  const pair = await authority.issue({
+  const ca = await CertificateAuthority.open(folder, 'tripwire-ca');
+  const pair = await ca.issue({
     name: 'tripwire',
     commonName: 'tripwire',
     hosts: ['127.0.0.1'],
@@ -77,7 +77,7 @@ export async function layTripwire(
           name: 'tripwire.example.com',
           clientConfig: {
             url: `https://127.0.0.1:${(listener.address() as AddressInfo).port}/${name}`,
-            caBundle: btoa(authority.certificate),
+            caBundle: btoa(ca.certificate),
           },
           rules: [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources }],
           timeoutSeconds: 30,

@@ -18,7 +18,7 @@ export type WatchFault =
  *
  * @returns a function that injects a fault into it
  */
-export function tamperWatch(
+export function forwardWatch(
   from: IncomingMessage,
   to: ServerResponse,
   path: string,

@@ -11,12 +11,12 @@ import { parseKubeconfig } from '../../local/kubeconfig.js';
 import { findEngines } from '../../components/terraform/shared/engines.js';
 import { freePort } from '../../runtime/free-port.js';
 import { packageVersion } from '../../runtime/package-version.js';
-import { MAX_OPEN_MS } from '../../scripts/chart/helm.js';
-import { startProgram } from '../big/chart/programs.js';
+import { HELM_INSTALL_TIMEOUT_MS } from '../../scripts/chart/helm.js';
+import { startChartComponent } from '../big/chart/programs.js';
 import { createServerPrerequisites, SERVER_VALUES } from '../big/chart/server-setup.js';
-import { openSite } from '../big/chart/site.js';
-import type { Site } from '../big/chart/site.js';
-import { workspacesOf } from '../terraform/support/workspaces.js';
+import { startChartCluster } from '../big/chart/site.js';
+import type { ChartCluster } from '../big/chart/site.js';
+import { createWorkspaceHelpers } from '../terraform/support/workspaces.js';
 import { openBuildah, terminatePod } from './image/buildah.js';
 import type { Buildah, Container } from './image/buildah.js';
 import {
@@ -32,10 +32,10 @@ const NODE = '/nodejs/bin/node';
 type Component = 'server' | 'bridge' | 'worker';
 
 const cleanups: (() => Promise<void>)[] = [];
-const running = new Map<Component, Awaited<ReturnType<typeof startProgram>>>();
+const running = new Map<Component, Awaited<ReturnType<typeof startChartComponent>>>();
 let drover: Container;
 let terraform: Container;
-let site: Site;
+let site: ChartCluster;
 let serverPort: number;
 
 async function copyEngine(folder: string): Promise<void> {
@@ -89,7 +89,7 @@ async function start(
       ? { DROVER_HOST: '127.0.0.1', DROVER_PORT: String(serverPort) }
       : { DROVER_IAC_SERVER_URL: `https://127.0.0.1:${serverPort}` };
   const env = { ...addresses, ...more };
-  const program = await startProgram(name, {
+  const program = await startChartComponent(name, {
     kube: site.kube,
     namespace: SYSTEM,
     folder: site.release,
@@ -109,12 +109,12 @@ beforeAll(async () => {
   await buildImages(buildah, folder);
   drover = await buildah.createContainer('localhost/drover');
   terraform = await buildah.createContainer('localhost/drover-terraform');
-  site = await openSite({ name: 'image-cluster' });
+  site = await startChartCluster({ name: 'image-cluster' });
   cleanups.push(() => site.stop());
   await installChart();
   serverPort = await freePort();
   for (const name of ['server', 'bridge', 'worker'] as const) await start(name, drover);
-}, MAX_OPEN_MS);
+}, HELM_INSTALL_TIMEOUT_MS);
 afterAll(async () => {
   for (const cleanup of cleanups.reverse()) await cleanup();
 });
@@ -151,7 +151,7 @@ it('the worker receives SIGTERM through tini', async () => {
 it('a worker from the Terraform image has git and a shell, and applies a configuration', async () => {
   expect(await terraform.exec(['git', '--version'])).toContain('git version');
   await start('worker', terraform, { DROVER_IAC_LOCAL_EXECUTION: 'true', DROVER_IAC_WORK_DIR: '/tmp/work' });
-  const iac = workspacesOf({ kube: site.kube, namespace: 'iac' });
+  const iac = createWorkspaceHelpers({ kube: site.kube, namespace: 'iac' });
   const configuration =
     'resource "terraform_data" "user" {\n provisioner "local-exec" { command = "id -u > /tmp/uid" }\n}';
   const run = await iac.start(

@@ -5,12 +5,12 @@ import { expect, it, onTestFinished } from 'vitest';
 import { LABELS } from '../../api/core/group.js';
 import { parseKubeconfig } from '../../local/kubeconfig.js';
 import { choosePorts } from '../../local/ports.js';
-import { MAX_OPEN_MS } from '../../scripts/chart/helm.js';
-import { shellBlocks } from '../../scripts/manual/blocks.js';
+import { HELM_INSTALL_TIMEOUT_MS } from '../../scripts/chart/helm.js';
+import { findShellBlocks } from '../../scripts/manual/blocks.js';
 import { packageVersion } from '../../runtime/package-version.js';
 import { packChart } from '../../scripts/release/chart.js';
-import { readPod, startProgram } from '../big/chart/programs.js';
-import { openSite } from '../big/chart/site.js';
+import { readPod, startChartComponent } from '../big/chart/programs.js';
+import { startChartCluster } from '../big/chart/site.js';
 import { bindClaim, startTemporalDev } from '../big/chart/temporal-dev.js';
 
 const PAGE = 'docs/operate/install.md';
@@ -41,9 +41,9 @@ END`;
 
 it(
   'four steps lead from an empty cluster to a run, and a run survives a restart of Temporal',
-  { timeout: MAX_OPEN_MS },
+  { timeout: HELM_INSTALL_TIMEOUT_MS },
   async () => {
-    const site = await openSite({ name: 'quickstart' });
+    const site = await startChartCluster({ name: 'quickstart' });
     onTestFinished(() => site.stop());
     const { kube, release: folder } = site;
     const shell = (script: string): Promise<string> => site.shell(`set -e\n${script}`, folder);
@@ -51,7 +51,7 @@ it(
     await shell(`kubectl label namespace ${SYSTEM} pod-security.kubernetes.io/enforce=restricted`);
     // The API server cannot reach the webhook's Service, because no pod really runs.
     await shell(`kubectl label namespace default ${LABELS.admission}=disabled`);
-    const blocks = shellBlocks(PAGE, await readFile(PAGE, 'utf8'));
+    const blocks = findShellBlocks(PAGE, await readFile(PAGE, 'utf8'));
     const [unpack = '', install = '', createPlan = '', runPlan = ''] = blocks.map(({ text }) => text);
 
     await shell(unpack);
@@ -68,7 +68,7 @@ it(
     onTestFinished(() => temporal.kill());
     const { server, ca } = parseKubeconfig(await readFile(site.kubeconfig, 'utf8'));
     for (const name of ['bridge', 'worker'] as const) {
-      const program = await startProgram(name, {
+      const program = await startChartComponent(name, {
         kube,
         namespace: SYSTEM,
         folder,

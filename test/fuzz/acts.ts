@@ -6,7 +6,7 @@ import type { Dice } from './dice.js';
 import type { Fields } from './fields.js';
 
 /** How a run ends. */
-export type Ending =
+export type FuzzRunEnding =
   | { phase: 'Running' }
   | { phase: 'Succeeded' }
   | {
@@ -18,60 +18,67 @@ export type Ending =
     };
 
 /** An execution to create, and how its run ends. */
-export interface Act {
+export interface FuzzExecution {
   name: string;
   spec: unknown;
-  ends: Ending;
+  ends: FuzzRunEnding;
   /** Message fragments, one of which the rejection must contain. Absent if the execution must be admitted. */
   refusal?: string[];
 }
 
-interface Known {
+interface AdmittedExecution {
   name: string;
   operation: 'Execute' | 'Revert';
-  ends: Ending;
+  ends: FuzzRunEnding;
   isReverted: boolean;
 }
 
 /** Generates well-formed executions. Those that the revert rules forbid have `refusal` set. */
-export function legalActs(dice: Dice, values: Fields): Act[] {
-  const known: Known[] = [];
-  const acts: Act[] = [];
+export function generateExecutions(dice: Dice, values: Fields): FuzzExecution[] {
+  const admitted: AdmittedExecution[] = [];
+  const executions: FuzzExecution[] = [];
   for (let left = dice.int(2, 5); left > 0; left -= 1) {
-    const isFirst = known.length === 0;
+    const isFirst = admitted.length === 0;
     // Names are never reused, not even those of executions that will be rejected.
-    const name = `x${acts.length}`;
-    const act = isFirst || dice.chance(25) ? execute(dice, name, known, values) : revert(dice, name, known);
-    acts.push(act);
-    if (act.refusal === undefined) remember(act, known);
+    const name = `x${executions.length}`;
+    const execution =
+      isFirst || dice.chance(25) ? execute(dice, name, admitted, values) : revert(dice, name, admitted);
+    executions.push(execution);
+    if (execution.refusal === undefined) recordAdmitted(execution, admitted);
   }
-  return acts;
+  return executions;
 }
 
-function remember({ name, spec, ends }: Act, known: Known[]): void {
+function recordAdmitted({ name, spec, ends }: FuzzExecution, admitted: AdmittedExecution[]): void {
   const { operationType, revertExecutionRef } = spec as {
-    operationType: Known['operation'];
+    operationType: AdmittedExecution['operation'];
     revertExecutionRef?: string;
   };
-  known.push({ name, operation: operationType, ends, isReverted: false });
-  const target = known.find((one) => one.name === revertExecutionRef);
+  admitted.push({ name, operation: operationType, ends, isReverted: false });
+  const target = admitted.find((one) => one.name === revertExecutionRef);
   if (target !== undefined && ends.phase === 'Succeeded') target.isReverted = true;
 }
 
-const isBusy = (known: readonly Known[]): boolean => known.some(({ ends }) => ends.phase === 'Running');
+const isBusy = (admitted: readonly AdmittedExecution[]): boolean =>
+  admitted.some(({ ends }) => ends.phase === 'Running');
 
 /** Whether the run may have left changes behind. */
-const leaves = ({ ends }: Known): boolean =>
+const mayHaveChanges = ({ ends }: AdmittedExecution): boolean =>
   ends.phase === 'Succeeded' || (ends.phase !== 'Running' && (ends.done || ends.broken !== 'None'));
 
-function execute(dice: Dice, name: string, known: readonly Known[], values: Fields): Act {
-  const runs = known.filter(({ operation }) => operation === 'Execute');
+function execute(
+  dice: Dice,
+  name: string,
+  admitted: readonly AdmittedExecution[],
+  values: Fields,
+): FuzzExecution {
+  const runs = admitted.filter(({ operation }) => operation === 'Execute');
   const succeeded = runs.filter(({ ends }) => ends.phase === 'Succeeded');
   const isExecuted = succeeded.at(-1)?.isReverted === false;
   // The model does not decide which of several runs made the plan Executed.
   const rerun = succeeded.length > 0 && (!isExecuted || dice.chance(80));
   const refusal = [
-    ...(isBusy(known) ? ['is in use'] : []),
+    ...(isBusy(admitted) ? ['is in use'] : []),
     ...(isExecuted && !rerun ? ['was executed by'] : []),
   ];
   return {
@@ -82,7 +89,7 @@ function execute(dice: Dice, name: string, known: readonly Known[], values: Fiel
   };
 }
 
-function ending(dice: Dice): Ending {
+function ending(dice: Dice): FuzzRunEnding {
   if (dice.chance(45)) return { phase: 'Succeeded' };
   if (dice.chance(15)) return { phase: 'Running' };
   return {
@@ -92,18 +99,18 @@ function ending(dice: Dice): Ending {
   };
 }
 
-function revert(dice: Dice, name: string, known: readonly Known[]): Act {
-  const target = dice.one(known);
+function revert(dice: Dice, name: string, admitted: readonly AdmittedExecution[]): FuzzExecution {
+  const target = dice.one(admitted);
   const force = dice.chance(20);
-  const since = known.indexOf(target);
-  const isLater = (one: Known, index: number): boolean =>
-    index > since && one.operation === 'Execute' && !one.isReverted && leaves(one);
+  const since = admitted.indexOf(target);
+  const isLater = (one: AdmittedExecution, index: number): boolean =>
+    index > since && one.operation === 'Execute' && !one.isReverted && mayHaveChanges(one);
   const refusal = [
-    ...(isBusy(known) ? ['is in use', 'wait for it to finish'] : []),
+    ...(isBusy(admitted) ? ['is in use', 'wait for it to finish'] : []),
     ...(target.operation === 'Revert' ? ['only an Execute can be reverted'] : []),
     ...(target.isReverted ? ['was already reverted by'] : []),
-    ...(!force && known.some(isLater) ? ['ran later and has not been reverted'] : []),
-    ...(leaves(target) ? [] : ['made no changes that can be undone']),
+    ...(!force && admitted.some(isLater) ? ['ran later and has not been reverted'] : []),
+    ...(mayHaveChanges(target) ? [] : ['made no changes that can be undone']),
   ];
   return {
     name,

@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { noCounts, storyProperty } from './properties.js';
+import { emptyFuzzCounts, admissionProperty } from './properties.js';
 
 const CASES = 2000;
 
@@ -14,9 +14,9 @@ it(
     timeout: 600_000,
   },
   async () => {
-    const counts = noCounts();
+    const counts = emptyFuzzCounts();
     for (let seed = 20; counts.objects < CASES; seed += 1) {
-      await fc.assert(storyProperty(counts), { seed, numRuns: 50 });
+      await fc.assert(admissionProperty(counts), { seed, numRuns: 50 });
     }
     // Every outcome must occur often enough for the test to be meaningful.
     expect(counts.accepted).toBeGreaterThan(CASES / 3);

@@ -4,28 +4,28 @@ import type { Kind } from '../../api/core/group.js';
 import { runWorkflowId } from '../../api/plan/naming.js';
 import type { ActionStatus, DRPlan, DRPlanExecution, DRWorkflow, StageStatus } from '../../api/plan/types.js';
 import { positionOf } from '../../api/plan/undo/undo.js';
-import { createStarts } from '../../crd-bridge/plan/start/starts.js';
+import { createExecutionStarts } from '../../crd-bridge/plan/start/starts.js';
 import type { CachedExecution } from '../../crd-bridge/plan/types.js';
 import { createPlanKind } from '../../crd-bridge/plan/kinds/dr-plan.js';
 import { createWorkflowKind } from '../../crd-bridge/plan/kinds/dr-workflow.js';
-import { createReplica, speaksItself } from '../../crd-bridge/plan/testing/replicas.js';
-import { createWorld, NAMESPACE } from '../../crd-bridge/plan/testing/world.js';
-import { answer, readReview } from '../../crd-bridge/core/review.js';
-import { createRules } from '../../crd-bridge/plan/review/rules.js';
+import { createInMemoryReplica, createLegacyMirror } from '../../crd-bridge/plan/testing/replicas.js';
+import { createPlanTestWorld, NAMESPACE } from '../../crd-bridge/plan/testing/world.js';
+import { buildAdmissionReview, parseAdmissionReview } from '../../crd-bridge/core/review.js';
+import { createPlanAdmissionRules } from '../../crd-bridge/plan/review/rules.js';
 import type { RunInput } from '../../workflows/plan/contract.js';
-import type { Act, Ending } from './acts.js';
-import type { Story } from './model.js';
+import type { FuzzExecution, FuzzRunEnding } from './acts.js';
+import type { AdmissionScenario } from './model.js';
 
 /** The outcome for one object of a scenario. */
-export interface Told {
+export interface AdmissionOutcome {
   kind: Kind;
   name: string;
   /** The rejection message from admission. Empty if the object was admitted. */
   refused: string;
   /** A problem that the bridge found after admission. */
-  wrong?: string | undefined;
+  problem?: string | undefined;
   /** For an execution: its expected outcome. */
-  act?: Act;
+  act?: FuzzExecution;
   /** Set for an execution whose run started. */
   isRevert?: boolean;
 }
@@ -34,29 +34,29 @@ export interface Told {
  * Submits a scenario to the bridge, object by object. Rejected objects are not stored, so later objects cannot use
  * them.
  */
-export async function tell(story: Story): Promise<Told[]> {
-  const world = createWorld();
+export async function runAdmissionScenario(scenario: AdmissionScenario): Promise<AdmissionOutcome[]> {
+  const world = createPlanTestWorld();
   const started: RunInput[] = [];
   const start = world.runs.start.bind(world.runs);
   world.runs.start = (request) => {
     started.push(request.input);
     return start(request);
   };
-  const { deps } = createReplica(world, {}, { empty: true });
+  const { deps } = createInMemoryReplica(world, {}, { empty: true });
   const { caches } = deps;
   const workflows = createWorkflowKind(deps);
   const plans = createPlanKind(deps, workflows);
-  const rules = createRules(deps, { workflows, plans });
-  const starts = createStarts(deps);
-  const mirror = speaksItself(deps);
-  const told: Told[] = [];
+  const rules = createPlanAdmissionRules(deps, { workflows, plans });
+  const starts = createExecutionStarts(deps);
+  const mirror = createLegacyMirror(deps);
+  const outcomes: AdmissionOutcome[] = [];
 
   /** Sends an admission request through JSON, as the API server does. */
   async function review(
     kind: Kind,
     object: { metadata: { name: string; namespace: string } },
   ): Promise<string> {
-    const asked = JSON.parse(
+    const payload = JSON.parse(
       JSON.stringify({
         request: {
           uid: 'u',
@@ -68,11 +68,11 @@ export async function tell(story: Story): Promise<Told[]> {
         },
       }),
     ) as unknown;
-    const request = readReview(asked);
+    const request = parseAdmissionReview(payload);
     if (typeof request === 'string') throw new Error(`cannot read the review: ${request}`);
     const response = await rules.validate(request);
     if (response === undefined) throw new Error('no response');
-    JSON.stringify(answer(request, response));
+    JSON.stringify(buildAdmissionReview(request, response));
     if (response.allowed) return '';
     if (response.message.trim() === '' || response.causes.length === 0) {
       throw new Error(`${kind} was rejected without a reason`);
@@ -101,35 +101,35 @@ export async function tell(story: Story): Promise<Told[]> {
     kind: Kind,
     part: { name: string; namespace?: string; spec: unknown },
     informer: { learn(object: T): void },
-  ): Promise<{ told: Told; object?: T }> {
+  ): Promise<{ told: AdmissionOutcome; object?: T }> {
     const object = make(kind, part) as unknown as T;
-    const entry: Told = { kind, name: part.name, refused: await review(kind, object as never) };
-    told.push(entry);
+    const entry: AdmissionOutcome = { kind, name: part.name, refused: await review(kind, object as never) };
+    outcomes.push(entry);
     if (entry.refused !== '') return { told: entry };
     const stored = world.put(object);
     informer.learn(stored);
     return { told: entry, object: stored };
   }
 
-  for (const part of story.workflows) {
+  for (const part of scenario.workflows) {
     const { told: entry, object } = await create<DRWorkflow>('DRWorkflow', part, caches.workflows);
     if (object === undefined) continue;
     await workflows.reconcile(object);
-    entry.wrong = readyOf(world.read<DRWorkflow>('DRWorkflow', `${part.name}`, part.namespace));
+    entry.problem = notReadyMessage(world.read<DRWorkflow>('DRWorkflow', `${part.name}`, part.namespace));
   }
 
-  for (const part of story.plans) {
+  for (const part of scenario.plans) {
     const { told: entry, object } = await create<DRPlan>('DRPlan', part, caches.plans);
     if (object === undefined) continue;
     await plans.reconcile(object);
-    entry.wrong = readyOf(world.read<DRPlan>('DRPlan', part.name));
+    entry.problem = notReadyMessage(world.read<DRPlan>('DRPlan', part.name));
   }
 
-  for (const act of story.acts) await run(act);
-  return told;
+  for (const act of scenario.executions) await run(act);
+  return outcomes;
 
   /** Takes an execution from its creation to the end of its run, which ends as the scenario specifies. */
-  async function run(part: Act): Promise<void> {
+  async function run(part: FuzzExecution): Promise<void> {
     await nextMillisecond();
     const { told: entry, object } = await create<CachedExecution>('DRPlanExecution', part, caches.executions);
     entry.act = part;
@@ -153,14 +153,14 @@ export async function tell(story: Story): Promise<Told[]> {
     const { status } = world.read<DRPlanExecution>('DRPlanExecution', part.name);
     const own = started.length > before ? input() : undefined;
     if (own === undefined) {
-      entry.wrong = `${decision.kind}: ${status?.reason ?? ''} ${status?.message ?? ''}`;
+      entry.problem = `${decision.kind}: ${status?.reason ?? ''} ${status?.message ?? ''}`;
       return;
     }
     entry.isRevert = own.run.operation === 'Revert';
     const { ends } = part;
     if (ends.phase === 'Running') return;
     const steps = own.undo.flatMap((stage) => stage.steps.map((step) => positionOf(step.at)));
-    if (entry.isRevert) entry.wrong = undoneTwice(part, steps);
+    if (entry.isRevert) entry.problem = undoneTwice(part, steps);
     const undone = ends.phase === 'Succeeded' ? steps : steps.slice(0, Math.min(1, steps.length - 1));
     const at = new Date().toISOString();
     await mirror.finish({
@@ -171,11 +171,11 @@ export async function tell(story: Story): Promise<Told[]> {
       message: '',
       startTime: at,
       completionTime: at,
-      stages: ended(status?.stageStatuses ?? [], ends, at),
+      stages: finalStages(status?.stageStatuses ?? [], ends, at),
       ...(entry.isRevert && { undone, unreverted: steps.filter((one) => !undone.includes(one)) }),
     });
     const { phase } = world.read<DRPlanExecution>('DRPlanExecution', part.name).status ?? {};
-    if (phase !== ends.phase) entry.wrong = `ended as ${phase}, expected ${ends.phase}`;
+    if (phase !== ends.phase) entry.problem = `ended as ${phase}, expected ${ends.phase}`;
     for (const found of world.runsById.values())
       if (found.memo?.uid === own.run.uid) found.state = 'Completed';
     // Update the cache with the plan's new phase, as a watch would.
@@ -184,7 +184,7 @@ export async function tell(story: Story): Promise<Told[]> {
   }
 
   /** A retried revert must skip the steps that are already undone. */
-  function undoneTwice({ spec }: Act, steps: readonly string[]): string | undefined {
+  function undoneTwice({ spec }: FuzzExecution, steps: readonly string[]): string | undefined {
     const { revertExecutionRef = '' } = spec as { revertExecutionRef?: string };
     const { status } = world.read<DRPlanExecution>('DRPlanExecution', revertExecutionRef);
     const again = steps.filter((one) => status?.undone?.includes(one));
@@ -193,7 +193,7 @@ export async function tell(story: Story): Promise<Told[]> {
 }
 
 /** Returns the reason and message of the Ready condition, or undefined if it is True. */
-function readyOf({ status }: DRWorkflow | DRPlan): string | undefined {
+function notReadyMessage({ status }: DRWorkflow | DRPlan): string | undefined {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   return ready?.status === 'True'
     ? undefined
@@ -206,9 +206,9 @@ async function nextMillisecond(): Promise<void> {
 }
 
 /** Returns the final stage statuses. In an unsuccessful run, one action fails and the rest are skipped. */
-function ended(
+function finalStages(
   stages: readonly StageStatus[],
-  ends: Exclude<Ending, { phase: 'Running' }>,
+  ends: Exclude<FuzzRunEnding, { phase: 'Running' }>,
   at: string,
 ): { index: number; status: StageStatus }[] {
   const over = { startTime: at, completionTime: at } as const;
@@ -227,13 +227,16 @@ function ended(
   return stages.map((stage, index) => {
     const workflowExecutions = (stage.workflowExecutions ?? []).map((workflow) => {
       const actionStatuses = (workflow.actionStatuses ?? []).map(actionAfter);
-      return { ...workflow, ...over, phase: worst(actionStatuses), actionStatuses };
+      return { ...workflow, ...over, phase: worstPhase(actionStatuses), actionStatuses };
     });
-    return { index, status: { ...stage, ...over, phase: worst(workflowExecutions), workflowExecutions } };
+    return {
+      index,
+      status: { ...stage, ...over, phase: worstPhase(workflowExecutions), workflowExecutions },
+    };
   });
 }
 
-function worst(parts: readonly { phase?: string | undefined }[]): 'Succeeded' | 'Failed' | 'Skipped' {
+function worstPhase(parts: readonly { phase?: string | undefined }[]): 'Succeeded' | 'Failed' | 'Skipped' {
   const phases = new Set(parts.map(({ phase }) => phase));
   if (phases.has('Failed')) return 'Failed';
   return phases.has('Succeeded') || phases.size === 0 ? 'Succeeded' : 'Skipped';

@@ -17,7 +17,7 @@ export interface Dice {
 const integer = (min: number, max: number) => fc.integer({ min, max });
 
 /** Wraps the fast-check generator of one case. */
-export function diceOf(g: GeneratorValue): Dice {
+export function createDice(g: GeneratorValue): Dice {
   const int = (min: number, max: number): number => (min >= max ? min : g(integer, min, max));
   const dice: Dice = {
     int,

@@ -4,7 +4,7 @@
  */
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
-import { noCounts, storyProperty } from './properties.js';
+import { emptyFuzzCounts, admissionProperty } from './properties.js';
 import { undoProperty } from './undo/story.js';
 
 const HELP = `Generates random valid and invalid objects. Checks that admission never crashes, that admitted objects are valid when
@@ -38,11 +38,11 @@ if (!Number.isInteger(cases) || cases < 1 || !Number.isInteger(first)) {
   process.exit(2);
 }
 
-const began = Date.now();
-const work = values.undo ? undoing() : admitting();
+const startedAt = Date.now();
+const target = values.undo ? undoTarget() : admissionTarget();
 let seed = first;
-for (; work.seen() < cases; seed += 1) {
-  const result = await work.check({
+for (; target.seen() < cases; seed += 1) {
+  const result = await target.check({
     seed,
     numRuns: BATCH,
     ...(values.path !== undefined && { path: values.path }),
@@ -54,15 +54,17 @@ for (; work.seen() < cases; seed += 1) {
       errorInstance instanceof Error ? (errorInstance.stack ?? errorInstance.message) : String(errorInstance);
     const how = `${values.undo ? '--undo ' : ''}--seed ${seed} --cases 1 --path ${counterexamplePath ?? '0'}`;
     process.stdout.write(
-      `FAILED after ${work.seen()} cases\n${reason}\n\nto reproduce: npm run fuzz -- ${how}\n`,
+      `FAILED after ${target.seen()} cases\n${reason}\n\nto reproduce: npm run fuzz -- ${how}\n`,
     );
     process.exit(1);
   }
   if (values.path !== undefined) break;
-  const seconds = ((Date.now() - began) / 1000).toFixed(0);
-  process.stdout.write(`${work.seen()} cases of ${cases} (seed ${seed}): ${work.told()}, ${seconds} s\n`);
+  const seconds = ((Date.now() - startedAt) / 1000).toFixed(0);
+  process.stdout.write(
+    `${target.seen()} cases of ${cases} (seed ${seed}): ${target.summary()}, ${seconds} s\n`,
+  );
 }
-process.stdout.write(`passed: ${work.seen()} cases (${work.told()}), seeds ${first} to ${seed - 1}\n`);
+process.stdout.write(`passed: ${target.seen()} cases (${target.summary()}), seeds ${first} to ${seed - 1}\n`);
 
 interface Batch {
   seed: number;
@@ -71,31 +73,31 @@ interface Batch {
   interruptAfterTimeLimit: number;
 }
 
-interface Work {
+interface FuzzTarget {
   check(
     options: Batch,
   ): Promise<Pick<fc.RunDetails<unknown>, 'failed' | 'errorInstance' | 'counterexamplePath'>>;
   /** Number of cases checked so far. */
   seen(): number;
   /** A human-readable summary of those cases. */
-  told(): string;
+  summary(): string;
 }
 
-function admitting(): Work {
-  const counts = noCounts();
+function admissionTarget(): FuzzTarget {
+  const counts = emptyFuzzCounts();
   return {
-    check: (options) => fc.check(storyProperty(counts), options),
+    check: (options) => fc.check(admissionProperty(counts), options),
     seen: () => counts.objects,
-    told: () =>
+    summary: () =>
       `${counts.stories} scenarios: ${counts.accepted} admitted, ${counts.refused} rejected, ${counts.runs} runs (${counts.reverts} reverts)`,
   };
 }
 
-function undoing(): Work {
+function undoTarget(): FuzzTarget {
   const counts = { stories: 0, steps: 0 };
   return {
     check: (options) => fc.check(undoProperty(counts), options),
     seen: () => counts.stories,
-    told: () => `${counts.steps} forward and undo steps`,
+    summary: () => `${counts.steps} forward and undo steps`,
   };
 }

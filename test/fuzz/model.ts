@@ -2,18 +2,18 @@
  * Generates what the data model allows, based only on its documented tables and validation rules. It uses none of the
  * validation code under test. Every generated scenario must be admitted, run and undone.
  */
-import type { Act } from './acts.js';
-import { legalActs } from './acts.js';
+import type { FuzzExecution } from './acts.js';
+import { generateExecutions } from './acts.js';
 import type { Fields, Json } from './fields.js';
 import type { Dice } from './dice.js';
 
 /** Objects to create in order, and the executions that use them. */
-export interface Story {
+export interface AdmissionScenario {
   workflows: { name: string; namespace: string; spec: unknown }[];
   /** The nested plans, followed by the main plan. */
   plans: { name: string; spec: unknown }[];
   /** Executions of the plan, and their reverts. */
-  acts: Act[];
+  executions: FuzzExecution[];
 }
 
 interface Parameter {
@@ -73,7 +73,7 @@ function valueOf(dice: Dice, type: Parameter['type']): Json {
 }
 
 /** A generated workflow, with the details that plans need to use it. */
-interface Made {
+interface GeneratedWorkflow {
   name: string;
   namespace: string;
   parameters: Parameter[];
@@ -81,7 +81,7 @@ interface Made {
 }
 
 /** Generates the strings of one action, using only placeholders that are available to that action. */
-class Writer {
+class TextGenerator {
   readonly dice: Dice;
   readonly parameters: readonly Parameter[];
   /** Actions that are guaranteed to run earlier. */
@@ -127,7 +127,7 @@ class Writer {
   }
 }
 
-function http(writer: Writer): Fields {
+function http(writer: TextGenerator): Fields {
   const { dice } = writer;
   const base = dice.one(['https://gslb.example.com', 'http://10.0.0.1:8080', 'HTTPS://x/']);
   return defined({
@@ -150,7 +150,7 @@ function http(writer: Writer): Fields {
   });
 }
 
-function job(writer: Writer): Fields {
+function job(writer: TextGenerator): Fields {
   const { dice } = writer;
   const container = defined({
     name: 'main',
@@ -187,7 +187,7 @@ const feed = (dice: Dice): Fields =>
     ...dice.some<Record<string, Json>>(50, { namespace: () => 'default' }),
   });
 
-function override(writer: Writer, index: number): Fields {
+function override(writer: TextGenerator, index: number): Fields {
   const { dice } = writer;
   const type = dice.one(['JSONPatch', 'MergePatch', 'Helm']);
   const values: Record<string, string[]> = {
@@ -211,7 +211,7 @@ function override(writer: Writer, index: number): Fields {
   });
 }
 
-function localization(writer: Writer, operation: string | undefined): Fields {
+function localization(writer: TextGenerator, operation: string | undefined): Fields {
   const { dice } = writer;
   return defined({
     operation,
@@ -225,7 +225,7 @@ function localization(writer: Writer, operation: string | undefined): Fields {
   });
 }
 
-function subscription(writer: Writer, operation: string | undefined): Fields {
+function subscription(writer: TextGenerator, operation: string | undefined): Fields {
   const { dice } = writer;
   const affinity = (): Fields =>
     dice.one<() => Fields>([
@@ -252,7 +252,7 @@ function subscription(writer: Writer, operation: string | undefined): Fields {
   });
 }
 
-function resource(writer: Writer, operation: string | undefined): Fields {
+function resource(writer: TextGenerator, operation: string | undefined): Fields {
   const { dice } = writer;
   const document = (index: number): string =>
     dice.one([
@@ -273,7 +273,7 @@ function resource(writer: Writer, operation: string | undefined): Fields {
 const TYPES = ['HTTP', 'Job', 'Localization', 'Subscription', 'KubernetesResource'] as const;
 
 /** Generates the type and body of an action or a rollback. */
-function block(writer: Writer, needsNoRollback: boolean): { fields: Fields; patches: boolean } {
+function block(writer: TextGenerator, needsNoRollback: boolean): { fields: Fields; patches: boolean } {
   const { dice } = writer;
   const type = dice.one(TYPES);
   const operations = [undefined, 'Create', 'Delete', ...(needsNoRollback ? [] : ['Patch'])];
@@ -294,7 +294,7 @@ function block(writer: Writer, needsNoRollback: boolean): { fields: Fields; patc
   }
 }
 
-function times(dice: Dice): Fields {
+function timingFields(dice: Dice): Fields {
   return defined({
     ...dice.some<Record<string, Json>>(60, {
       timeout: () => dice.one(DURATIONS),
@@ -320,25 +320,25 @@ function action(
   // reads.
   const dependsOn = dice.chance(20) ? distinct(dice, earlier, 0, 2) : [...earlier];
   const before = dependsOn.filter((other) => /^\w/.test(other));
-  const writer = new Writer(dice, parameters, before);
+  const writer = new TextGenerator(dice, parameters, before);
   const { fields, patches } = block(writer, false);
   const hasRollback = patches || dice.chance(30);
   const rollback = (): Fields => {
-    const undo = block(new Writer(dice, parameters, []), true).fields;
-    return { name: `${name}-undo`, ...undo, ...times(dice) };
+    const undo = block(new TextGenerator(dice, parameters, []), true).fields;
+    return { name: `${name}-undo`, ...undo, ...timingFields(dice) };
   };
   const read = before[0];
   return defined({
     name,
     ...fields,
-    ...times(dice),
+    ...timingFields(dice),
     ...(hasRollback ? { rollback: rollback() } : {}),
     dependsOn,
     ...(read !== undefined && dice.chance(15) ? { when: `{{ .outputs.${read}.phase == 'Succeeded' }}` } : {}),
   });
 }
 
-function workflow(dice: Dice, name: string, namespace: string): Made {
+function workflow(dice: Dice, name: string, namespace: string): GeneratedWorkflow {
   const parameters = distinct(dice, PARAMETERS, 0, 4).map((parameter): Parameter & { fields: Fields } => {
     const type = dice.one([undefined, 'string', 'number', 'boolean'] as const);
     const required = dice.chance(40);
@@ -360,9 +360,9 @@ function workflow(dice: Dice, name: string, namespace: string): Made {
   });
   const names: string[] = [];
   const actions = distinct(dice, NAMES, 1, 3).map((one) => {
-    const made = action(dice, one, parameters, [...names]);
+    const generated = action(dice, one, parameters, [...names]);
     names.push(one);
-    return made;
+    return generated;
   });
   const ordered = dice.chance(60) ? actions.map(({ dependsOn: _, ...rest }) => rest) : actions;
   const spec = defined({
@@ -391,7 +391,7 @@ function workflow(dice: Dice, name: string, namespace: string): Made {
 }
 
 /** Sets a parameter as a plan does, in either `value` or `default` (format generations differ). */
-const given = (dice: Dice, { name, type }: Pick<Parameter, 'name' | 'type'>): Fields => ({
+const parameterValue = (dice: Dice, { name, type }: Pick<Parameter, 'name' | 'type'>): Fields => ({
   name,
   [dice.one(['value', 'default'])]: valueOf(dice, type),
 });
@@ -400,7 +400,7 @@ const given = (dice: Dice, { name, type }: Pick<Parameter, 'name' | 'type'>): Fi
  * Returns the parameters that have the same type in every workflow that declares them, so that one global value suits
  * all.
  */
-function sharedParameters(workflows: readonly Made[]): Parameter[] {
+function sharedParameters(workflows: readonly GeneratedWorkflow[]): Parameter[] {
   const byName = new Map<string, Parameter[]>();
   for (const { parameters } of workflows) {
     for (const parameter of parameters) {
@@ -415,24 +415,24 @@ function sharedParameters(workflows: readonly Made[]): Parameter[] {
 }
 
 /** Generates a valid scenario. */
-export function legalStory(dice: Dice): Story {
+export function generateValidScenario(dice: Dice): AdmissionScenario {
   const workflows = dice.list(1, 2, (n) => workflow(dice, `w${n}`, dice.chance(85) ? 'ns' : 'other'));
   const shared = sharedParameters(workflows);
   const global = shared.filter(() => dice.chance(40));
   const globals = new Set(global.map(({ name }) => name));
   const use = (): Fields => {
-    const made = dice.one(workflows);
+    const generated = dice.one(workflows);
     // A required parameter must not be empty, and no generated value is.
-    const own = made.parameters.filter(
+    const own = generated.parameters.filter(
       (parameter) => (parameter.required && !globals.has(parameter.name)) || dice.chance(25),
     );
     return defined({
       workflowRef: defined({
-        name: made.name,
-        ...(made.namespace !== 'ns' || dice.chance(30) ? { namespace: made.namespace } : {}),
+        name: generated.name,
+        ...(generated.namespace !== 'ns' || dice.chance(30) ? { namespace: generated.namespace } : {}),
       }),
       ...(own.length > 0 || dice.chance(20)
-        ? { params: own.map((parameter) => given(dice, parameter)) }
+        ? { params: own.map((parameter) => parameterValue(dice, parameter)) }
         : {}),
     });
   };
@@ -467,7 +467,7 @@ export function legalStory(dice: Dice): Story {
         failurePolicy: () => dice.one(['Stop', 'Continue']),
       }),
       ...(global.length > 0 || dice.chance(20)
-        ? { globalParams: global.map((one) => given(dice, one)) }
+        ? { globalParams: global.map((one) => parameterValue(dice, one)) }
         : {}),
       stages,
     }),
@@ -475,17 +475,20 @@ export function legalStory(dice: Dice): Story {
   return {
     workflows: written,
     plans: [...(inner === undefined ? [] : [inner]), plan],
-    acts: legalActs(dice, overrides.length > 0 ? { params: overrides.map((one) => given(dice, one)) } : {}),
+    executions: generateExecutions(
+      dice,
+      overrides.length > 0 ? { params: overrides.map((one) => parameterValue(dice, one)) } : {},
+    ),
   };
 }
 
 /** Generates a nested plan for the main plan to run. */
-function innerPlan(dice: Dice, workflows: readonly Made[]): { name: string; spec: Fields } {
-  const made = dice.one(workflows);
-  const needed = made.parameters.filter(({ required }) => required);
+function innerPlan(dice: Dice, workflows: readonly GeneratedWorkflow[]): { name: string; spec: Fields } {
+  const generated = dice.one(workflows);
+  const needed = generated.parameters.filter(({ required }) => required);
   const use = defined({
-    workflowRef: { name: made.name, namespace: made.namespace },
-    ...(needed.length > 0 && { params: needed.map((one) => given(dice, one)) }),
+    workflowRef: { name: generated.name, namespace: generated.namespace },
+    ...(needed.length > 0 && { params: needed.map((one) => parameterValue(dice, one)) }),
   });
   return { name: 'q', spec: { stages: [{ name: 's', workflows: [use] }] } };
 }

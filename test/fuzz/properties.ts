@@ -1,14 +1,14 @@
 /** Properties that hold for every scenario, valid or mutated. */
 import fc from 'fast-check';
-import { tell } from './bridge.js';
-import type { Told } from './bridge.js';
-import { diceOf } from './dice.js';
-import { legalStory } from './model.js';
-import type { Story } from './model.js';
-import { spoil } from './spoil.js';
+import { runAdmissionScenario } from './bridge.js';
+import type { AdmissionOutcome } from './bridge.js';
+import { createDice } from './dice.js';
+import { generateValidScenario } from './model.js';
+import type { AdmissionScenario } from './model.js';
+import { mutateScenario } from './spoil.js';
 
 /** Statistics of a fuzz run. */
-export interface Counts {
+export interface FuzzCounts {
   stories: number;
   /** Objects submitted to admission. Each is one case. */
   objects: number;
@@ -21,58 +21,64 @@ export interface Counts {
 }
 
 /** Reasons for which a plan is admitted but not ready: it references an object that may be created later. */
-const MAY_STILL_COME = /^(WorkflowNotFound|NestedPlanNotFound|NestedPlanInvalid):/;
+const MISSING_REFERENCE = /^(WorkflowNotFound|NestedPlanNotFound|NestedPlanInvalid):/;
 /** Errors from values that a mutated scenario reads from the cluster, which the in-memory cluster does not have. */
-const ASKS_THE_CLUSTER = /valueFrom|ValueNotFound/;
+const CLUSTER_LOOKUP = /valueFrom|ValueNotFound/;
 
 /** Thrown when the outcome of a scenario violates a property. */
-export class Contradiction extends Error {
+export class PropertyViolation extends Error {
   override readonly name = 'PropertyViolation';
 }
 
-function judge(story: Story, told: readonly Told[], isLegal: boolean): void {
-  for (const { kind, name, act, refused, wrong } of told) {
+function checkOutcomes(
+  scenario: AdmissionScenario,
+  outcomes: readonly AdmissionOutcome[],
+  isValid: boolean,
+): void {
+  for (const { kind, name, act, refused, problem } of outcomes) {
     const what = `${kind} "${name}"`;
     const fail = (message: string): never => {
-      throw new Contradiction(`${what} ${message}\n${JSON.stringify(story)}`);
+      throw new PropertyViolation(`${what} ${message}\n${JSON.stringify(scenario)}`);
     };
     const { refusal } = act ?? {};
-    if (isLegal && refusal !== undefined) {
+    if (isValid && refusal !== undefined) {
       if (refused === '') fail(`must be rejected (${refusal.join(' or ')}) but was admitted`);
       if (!refusal.some((text) => refused.includes(text))) {
         fail(`must be rejected with "${refusal.join('" or "')}", but was rejected with: ${refused}`);
       }
       continue;
     }
-    if (isLegal && refused !== '') fail(`is allowed by the data model but was rejected: ${refused}`);
-    if (wrong === undefined) continue;
-    if (isLegal) fail(`is allowed by the data model but failed: ${wrong}`);
-    if (kind === 'DRPlan' && MAY_STILL_COME.test(wrong)) continue;
-    if (kind === 'DRPlanExecution' && ASKS_THE_CLUSTER.test(wrong)) continue;
-    fail(`was admitted but later found to be invalid: ${wrong}`);
+    if (isValid && refused !== '') fail(`is allowed by the data model but was rejected: ${refused}`);
+    if (problem === undefined) continue;
+    if (isValid) fail(`is allowed by the data model but failed: ${problem}`);
+    if (kind === 'DRPlan' && MISSING_REFERENCE.test(problem)) continue;
+    if (kind === 'DRPlanExecution' && CLUSTER_LOOKUP.test(problem)) continue;
+    fail(`was admitted but later found to be invalid: ${problem}`);
   }
 }
 
 /** Runs a scenario and checks its outcomes. One third of the scenarios are valid, and the rest are mutated. */
-export function storyProperty(counts: Counts) {
+export function admissionProperty(counts: FuzzCounts) {
   return fc.asyncProperty(fc.nat({ max: 2 }), fc.gen(), async (third, g) => {
-    const dice = diceOf(g);
-    const legal = legalStory(dice);
-    const story = third === 0 ? legal : spoil(dice, legal);
-    const told = await tell(story);
+    const dice = createDice(g);
+    const valid = generateValidScenario(dice);
+    const scenario = third === 0 ? valid : mutateScenario(dice, valid);
+    const outcomes = await runAdmissionScenario(scenario);
     counts.stories += 1;
-    counts.objects += told.length;
-    counts.refused += told.filter(({ refused }) => refused !== '').length;
-    counts.accepted += told.filter(({ refused }) => refused === '').length;
-    counts.runs += told.filter(
-      ({ kind, refused, wrong }) => kind === 'DRPlanExecution' && refused === '' && wrong === undefined,
+    counts.objects += outcomes.length;
+    counts.refused += outcomes.filter(({ refused }) => refused !== '').length;
+    counts.accepted += outcomes.filter(({ refused }) => refused === '').length;
+    counts.runs += outcomes.filter(
+      ({ kind, refused, problem }) => kind === 'DRPlanExecution' && refused === '' && problem === undefined,
     ).length;
-    counts.reverts += told.filter(({ isRevert, wrong }) => isRevert === true && wrong === undefined).length;
-    judge(story, told, third === 0);
+    counts.reverts += outcomes.filter(
+      ({ isRevert, problem }) => isRevert === true && problem === undefined,
+    ).length;
+    checkOutcomes(scenario, outcomes, third === 0);
   });
 }
 
-export const noCounts = (): Counts => ({
+export const emptyFuzzCounts = (): FuzzCounts => ({
   stories: 0,
   objects: 0,
   accepted: 0,

@@ -2,17 +2,17 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { canonicalJson } from '../../api/core/json.js';
-import { checkAction, checkTask } from '../../workflows/plan/sealed.js';
-import { ownSealer } from '../../activities/core/testing/own-sealer.js';
-import { tasksOf, twoRuns } from './seals.js';
-import type { Asked, Drawn } from './seals.js';
+import { verifyTaskMatchesAction, verifyTaskSeals } from '../../workflows/plan/sealed.js';
+import { createRandomKeySealer } from '../../activities/core/testing/own-sealer.js';
+import { buildSealedTasks, twoRuns } from './seals.js';
+import type { ScheduledTask, GeneratedRun } from './seals.js';
 
 const CASES = 2000;
-const sealer = ownSealer();
-const stranger = ownSealer();
+const sealer = createRandomKeySealer();
+const foreignSealer = createRandomKeySealer();
 
 /** Returns the parts of a task that seals cover. Timeouts, retries and data passed between actions are not covered. */
-function coveredOf({ task, caller }: Asked): string {
+function sealedFieldsOf({ task, caller }: ScheduledTask): string {
   const { run, at, direction, name, type, body, forward, outputs, clusterId } = task;
   // Any of these workflows of the run may schedule a task of the stage, because rollback hooks run in the forward
   // direction.
@@ -35,7 +35,7 @@ function coveredOf({ task, caller }: Asked): string {
  * Lists the references that an undo within a run relies on. An undo with fewer references searches for objects marked
  * with the run.
  */
-function tracesOf({ task: { run, at, direction, forward } }: Asked): string[] {
+function tracesOf({ task: { run, at, direction, forward } }: ScheduledTask): string[] {
   if (run.operation === 'Revert' || direction === 'forward') return [];
   const { created = [], jobRef, priorRef } = forward?.outputs ?? {};
   const place = [run.uid, at];
@@ -45,13 +45,16 @@ function tracesOf({ task: { run, at, direction, forward } }: Asked): string[] {
 }
 
 /** Verifies a task as a worker does. A body that is not inlined is read from the snapshots of `runs`. */
-async function isVouched({ task, caller }: Asked, runs: readonly Drawn[]): Promise<boolean> {
-  if ((await checkTask(task, caller, sealer.verify)).kind !== 'vouched') return false;
+async function passesVerification(
+  { task, caller }: ScheduledTask,
+  runs: readonly GeneratedRun[],
+): Promise<boolean> {
+  if ((await verifyTaskSeals(task, caller, sealer.verify)).kind !== 'vouched') return false;
   const { stage, workflow, action } = task.at;
   const isThere = stage === 0 && workflow === 0;
   const snapshot = runs.find(({ uid }) => uid === task.run.uid);
   const body = task.body ?? (isThere ? snapshot?.actions[action]?.body : undefined);
-  return body !== undefined && checkAction(task, body).kind === 'vouched';
+  return body !== undefined && verifyTaskMatchesAction(task, body).kind === 'vouched';
 }
 
 type Leaf = { holder: Record<string, unknown>; key: string };
@@ -87,14 +90,14 @@ it(
         fc.nat(),
         async ([one, other], changes, pick, from) => {
           // Tasks sealed with a foreign key are never valid, whatever they contain.
-          const strange = tasksOf(other, stranger);
-          const given = [...tasksOf(one, sealer), ...tasksOf(other, sealer)];
-          for (const asked of given) {
-            expect(await isVouched(asked, [one, other])).toBe(true);
+          const foreignTasks = buildSealedTasks(other, foreignSealer);
+          const issued = [...buildSealedTasks(one, sealer), ...buildSealedTasks(other, sealer)];
+          for (const request of issued) {
+            expect(await passesVerification(request, [one, other])).toBe(true);
             seen.given += 1;
           }
-          const all = [...given, ...strange];
-          const forged = copyOf(all[pick % all.length] as Asked);
+          const all = [...issued, ...foreignTasks];
+          const forged = copyOf(all[pick % all.length] as ScheduledTask);
           const source = leavesOf(copyOf(all[from % all.length]));
           for (const [leaf, how] of changes) {
             const leaves = leavesOf(forged);
@@ -109,13 +112,15 @@ it(
               if (taken !== undefined) holder[key] = taken.holder[taken.key];
             }
           }
-          const known = new Set(given.flatMap((asked) => [coveredOf(asked), coveredOf(withoutBody(asked))]));
+          const known = new Set(
+            issued.flatMap((request) => [sealedFieldsOf(request), sealedFieldsOf(withoutBody(request))]),
+          );
           // An unreadable task throws, which also counts as a rejection.
-          const vouched = await isVouched(forged, [one, other]).catch(() => false);
-          seen[vouched ? 'vouched' : 'refused'] += 1;
-          if (!vouched) return;
-          expect(known).toContain(coveredOf(forged));
-          expect(given.flatMap(tracesOf)).toEqual(expect.arrayContaining(tracesOf(forged)));
+          const isVerified = await passesVerification(forged, [one, other]).catch(() => false);
+          seen[isVerified ? 'vouched' : 'refused'] += 1;
+          if (!isVerified) return;
+          expect(known).toContain(sealedFieldsOf(forged));
+          expect(issued.flatMap(tracesOf)).toEqual(expect.arrayContaining(tracesOf(forged)));
         },
       ),
       { numRuns: CASES, seed: 17 },
@@ -126,7 +131,7 @@ it(
   },
 );
 
-function withoutBody({ task, caller }: Asked): Asked {
+function withoutBody({ task, caller }: ScheduledTask): ScheduledTask {
   const { body: _, ...rest } = task;
   return { task: rest, caller };
 }

@@ -6,15 +6,15 @@ import fc from 'fast-check';
 import type { ActionAddress, ActionBody, ActionInput, UndoStep } from '../../api/plan/snapshot/run.js';
 import type { Sealer } from '../../api/core/seal.js';
 import type { ActionStatus } from '../../api/plan/types.js';
-import { recordInCluster, traceOf } from '../../api/plan/undo/trace.js';
-import { sealInput } from '../../crd-bridge/plan/start/seal-input.js';
+import { buildClusterUndoRecord, extractEffectTrace } from '../../api/plan/undo/trace.js';
+import { sealRunInput } from '../../crd-bridge/plan/start/seal-input.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../workflows/plan/contract.js';
 import type { RunInput } from '../../workflows/plan/contract.js';
 import type { ActionTask } from '../../workflows/plan/contract-tasks.js';
 import { sealedCluster, sealedEffect } from '../../workflows/plan/sealed.js';
 
 /** A task and the workflow that schedules it. */
-export interface Asked {
+export interface ScheduledTask {
   task: ActionTask;
   caller: string;
 }
@@ -50,7 +50,7 @@ const forwardOf = fc.record({
 });
 
 /** A generated run: its actions and their recorded results. */
-export interface Drawn {
+export interface GeneratedRun {
   uid: string;
   operation: 'Execute' | 'Revert';
   rollsBack: boolean;
@@ -58,7 +58,7 @@ export interface Drawn {
   actions: { body: ActionBody; forward: ActionStatus; clusters: string[] }[];
 }
 
-const drawn: fc.Arbitrary<Drawn> = fc.record({
+const generatedRun: fc.Arbitrary<GeneratedRun> = fc.record({
   uid: fc.constant('uid-1'),
   operation: fc.constantFrom('Execute' as const, 'Revert' as const),
   rollsBack: fc.boolean(),
@@ -74,9 +74,9 @@ const drawn: fc.Arbitrary<Drawn> = fc.record({
 });
 
 /** Returns every legitimate task of a run. */
-export function tasksOf(run: Drawn, sealer: Sealer): Asked[] {
+export function buildSealedTasks(run: GeneratedRun, sealer: Sealer): ScheduledTask[] {
   const workflowId = `dr/c/default/run/${run.uid}`;
-  const input = sealInput(inputOf(run), workflowId, sealer);
+  const input = sealRunInput(inputOf(run), workflowId, sealer);
   const [stage, undo] = [input.stages[0], input.undo[0]];
   const forward = (stage?.workflows[0]?.actions ?? []).flatMap((action, index) =>
     forwardTasks(input, action, index, run, sealer),
@@ -86,8 +86,8 @@ export function tasksOf(run: Drawn, sealer: Sealer): Asked[] {
     : (undo?.steps ?? []).flatMap((step) => revertTasks(input, step));
 }
 
-function inputOf({ uid, operation, rollsBack, account, actions }: Drawn): RunInput {
-  const input = ({ body: own }: Drawn['actions'][number]): ActionInput => ({
+function inputOf({ uid, operation, rollsBack, account, actions }: GeneratedRun): RunInput {
+  const input = ({ body: own }: GeneratedRun['actions'][number]): ActionInput => ({
     name: own.action.name,
     type: own.action.type as ActionInput['type'],
     dependsOn: [],
@@ -174,37 +174,37 @@ function forwardTasks(
   input: RunInput,
   action: ActionInput,
   index: number,
-  run: Drawn,
+  run: GeneratedRun,
   sealer: Sealer,
-): Asked[] {
+): ScheduledTask[] {
   const at = { stage: 0, workflow: 0, action: index };
   const { uid, workflowId = '' } = input.run;
   const seals = { body: action.bodySeal ?? '' };
   const { forward, clusters } = run.actions[index] ?? {};
   const caller = stageWorkflowId(workflowId, 0);
-  const done: Asked = { caller, task: { ...common(input, action, at), direction: 'forward', seals } };
-  const parts = (clusters ?? []).map((cluster): Asked => {
+  const done: ScheduledTask = { caller, task: { ...common(input, action, at), direction: 'forward', seals } };
+  const parts = (clusters ?? []).map((cluster): ScheduledTask => {
     const target = { cluster, clusterId: `id of ${cluster}` };
     const seal = sealer.seal('cluster', sealedCluster({ uid, at, target }));
     const part = { ...done.task, at: { ...at, cluster }, clusterId: target.clusterId };
     return { caller, task: { ...part, seals: { ...seals, cluster: seal } } };
   });
   if (!run.rollsBack || forward === undefined) return [done, ...parts];
-  const trace = traceOf(forward.outputs) ?? {};
+  const trace = extractEffectTrace(forward.outputs) ?? {};
   const effects = [{ seal: sealer.seal('effect', sealedEffect({ uid, at, trace })) }];
-  const undone: Asked = {
+  const undone: ScheduledTask = {
     caller: rollbackWorkflowId(workflowId, 0),
     task: { ...common(input, action, at), direction: 'undo', forward, seals: { ...seals, effects } },
   };
   // For a per-cluster part, only the position is known, so its undo searches for objects marked with the run.
-  const undoneParts = parts.map(({ task }): Asked => ({
+  const undoneParts = parts.map(({ task }): ScheduledTask => ({
     caller: undone.caller,
     task: { ...task, direction: 'undo', forward: { name: action.name, phase: 'Failed' } },
   }));
   return [done, ...parts, undone, ...undoneParts];
 }
 
-function revertTasks(input: RunInput, step: UndoStep): Asked[] {
+function revertTasks(input: RunInput, step: UndoStep): ScheduledTask[] {
   const { at, forward } = step;
   const caller = rollbackWorkflowId(input.run.workflowId ?? '', at.stage);
   const seals = { body: step.input.bodySeal ?? '', step: step.seal ?? '' };
@@ -212,7 +212,7 @@ function revertTasks(input: RunInput, step: UndoStep): Asked[] {
   const parts = (forward.clusterStatuses ?? []).map((record): ActionTask => {
     const { cluster, clusterID: clusterId } = record;
     const seal = step.partSeals?.[cluster] ?? '';
-    const part = { at: { ...at, cluster }, clusterId, forward: recordInCluster(forward, record) };
+    const part = { at: { ...at, cluster }, clusterId, forward: buildClusterUndoRecord(forward, record) };
     return { ...whole, ...part, seals: { ...seals, step: seal } };
   });
   return [whole, ...parts].map((task) => ({ task, caller }));
@@ -220,5 +220,5 @@ function revertTasks(input: RunInput, step: UndoStep): Asked[] {
 
 /** Two runs, whose tasks an attacker may mix. */
 export const twoRuns = fc
-  .tuple(drawn, drawn)
-  .map(([one, other]): [Drawn, Drawn] => [one, { ...other, uid: 'uid-2' }]);
+  .tuple(generatedRun, generatedRun)
+  .map(([one, other]): [GeneratedRun, GeneratedRun] => [one, { ...other, uid: 'uid-2' }]);

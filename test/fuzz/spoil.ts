@@ -1,10 +1,10 @@
 /** Mutates valid scenarios into invalid or unusual ones by changing a few values, fields or list entries. */
 import type { Dice } from './dice.js';
-import type { Story } from './model.js';
+import type { AdmissionScenario } from './model.js';
 
 const head = 'apiVersion: v1\nkind: ConfigMap\nmetadata: ';
 /** Unusual values that a user or tool might put in any field. */
-const ODD: readonly unknown[] = [
+const ODD_VALUES: readonly unknown[] = [
   null,
   '',
   ' ',
@@ -66,7 +66,7 @@ const ODD: readonly unknown[] = [
   '[{"op": "eat"}]',
 ];
 /** Field names that occur somewhere in the plan kinds. */
-const MEMBERS = [
+const FIELD_NAMES = [
   'name',
   'type',
   'when',
@@ -96,7 +96,7 @@ const MEMBERS = [
   'unknown',
 ] as const;
 /** Complete actions of types that the scenario generator does not produce. */
-const ADDED: readonly unknown[] = [
+const EXTRA_ACTIONS: readonly unknown[] = [
   { name: 'ask', type: 'Approval', approval: { message: 'go on?' } },
   { name: 'pause', type: 'Wait', wait: { duration: '5s' } },
   {
@@ -144,14 +144,14 @@ function placesOf(value: unknown): Place[] {
 }
 
 /** Returns a copy of the scenario with one to three mutations. */
-export function spoil(dice: Dice, story: Story): Story {
-  const copy = JSON.parse(JSON.stringify(story)) as Story;
-  const objects = [...copy.workflows, ...copy.plans, ...copy.acts];
-  for (let left = dice.int(1, 3); left > 0; left -= 1) change(dice, dice.one(objects));
+export function mutateScenario(dice: Dice, scenario: AdmissionScenario): AdmissionScenario {
+  const copy = JSON.parse(JSON.stringify(scenario)) as AdmissionScenario;
+  const objects = [...copy.workflows, ...copy.plans, ...copy.executions];
+  for (let left = dice.int(1, 3); left > 0; left -= 1) mutateObject(dice, dice.one(objects));
   return copy;
 }
 
-function change(dice: Dice, object: { spec: unknown }): void {
+function mutateObject(dice: Dice, object: { spec: unknown }): void {
   const places = placesOf({ spec: object.spec });
   const { parent, key } = dice.one(places);
   const at = parent as Record<string | number, unknown>;
@@ -165,11 +165,11 @@ function change(dice: Dice, object: { spec: unknown }): void {
       return;
     case 1:
     case 2:
-      target[name] = dice.one(ODD);
+      target[name] = dice.one(ODD_VALUES);
       return;
     case 3:
       if (Array.isArray(parent)) parent.push(structuredClone(parent[Number(key)]));
-      else target[dice.one(MEMBERS)] = dice.one(ODD);
+      else target[dice.one(FIELD_NAMES)] = dice.one(ODD_VALUES);
       return;
     case 4: {
       // Copy a value from elsewhere in the object.
@@ -178,15 +178,16 @@ function change(dice: Dice, object: { spec: unknown }): void {
       return;
     }
     case 5:
-      if (Array.isArray(parent)) parent.splice(Number(key), 0, structuredClone(dice.one([...ADDED, ...ODD])));
-      else target[name] = dice.one(ODD);
+      if (Array.isArray(parent))
+        parent.splice(Number(key), 0, structuredClone(dice.one([...EXTRA_ACTIONS, ...ODD_VALUES])));
+      else target[name] = dice.one(ODD_VALUES);
       return;
     default: {
       const text = target[name];
       target[name] =
         typeof text === 'string'
           ? `${text}${String(dice.one(['\n', ' ', '{{', '🙂', '-', 'x'.repeat(300)]))}`
-          : dice.one(ODD);
+          : dice.one(ODD_VALUES);
     }
   }
 }

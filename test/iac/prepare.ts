@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { goTarget } from '../../local/binaries-release.js';
 import { buildOpenTofu } from '../../local/binaries.js';
 import { findEngines } from '../../components/terraform/shared/engines.js';
-import { heal, stop } from '../support/parts.js';
+import { restartDeadComponents, stop } from '../support/parts.js';
 
 /** Builds anything that is missing, which takes minutes the first time, and restarts the worker. */
 export async function prepareEngines(): Promise<void> {
@@ -16,7 +16,7 @@ export async function prepareEngines(): Promise<void> {
     await buildOpenTofu({ progress: ({ message }) => void process.stderr.write(`${message}\n`) });
   const cliConfig = await buildMirror();
   await stop('worker');
-  await heal({}, { DROVER_IAC_CLI_CONFIG: cliConfig });
+  await restartDeadComponents({}, { DROVER_IAC_CLI_CONFIG: cliConfig });
 }
 
 /**
@@ -27,15 +27,11 @@ async function buildMirror(): Promise<string> {
   const mirror = join(tmpdir(), 'providers');
   const { os, arch } = goTarget();
   const versions = join(mirror, 'drover.test/test/counter');
-  const program = join(versions, '1.0.0', `${os}_${arch}`, 'terraform-provider-counter');
-  await promisify(execFile)(
-    'go',
-    ['build', '-trimpath', '-buildvcs=false', '-ldflags=-s -w', '-o', program],
-    {
-      cwd: 'test/iac/provider',
-      env: { ...process.env, CGO_ENABLED: '0' },
-    },
-  ).catch((error: Error) => {
+  const binary = join(versions, '1.0.0', `${os}_${arch}`, 'terraform-provider-counter');
+  await promisify(execFile)('go', ['build', '-trimpath', '-buildvcs=false', '-ldflags=-s -w', '-o', binary], {
+    cwd: 'test/iac/provider',
+    env: { ...process.env, CGO_ENABLED: '0' },
+  }).catch((error: Error) => {
     throw new Error(`cannot build the test provider, which requires Go: ${error.message}`);
   });
   await cp(join(versions, '1.0.0'), join(versions, '2.0.0'), { recursive: true });

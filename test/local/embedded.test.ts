@@ -97,11 +97,11 @@ describe('up', () => {
       await Promise.all([server.tokens.worker, server.tokens.bridge, join(server.keys, key)].map(modeOf)),
     ).toEqual([0o600, 0o600, 0o600]);
     expect(await Promise.all([server.keys, server.work].map(modeOf))).toEqual([0o700, 0o700]);
-    const asked = async (token: string): Promise<number> =>
+    const statusWithToken = async (token: string): Promise<number> =>
       (await fetch(`${url}/ops/v1/none`, { headers: { authorization: `Bearer ${token}` } })).status;
-    expect(await asked((await readFile(server.tokens.worker, 'utf8')).trim())).toBe(404);
-    expect(await asked((await readFile(server.tokens.bridge, 'utf8')).trim())).toBe(404);
-    expect(await asked('drover1.worker.none.none.none')).toBe(401);
+    expect(await statusWithToken((await readFile(server.tokens.worker, 'utf8')).trim())).toBe(404);
+    expect(await statusWithToken((await readFile(server.tokens.bridge, 'utf8')).trim())).toBe(404);
+    expect(await statusWithToken('drover1.worker.none.none.none')).toBe(401);
     expect(await readFile(join(logs, 'worker.log'), 'utf8')).toContain(`server ${url} true`);
   });
 
@@ -149,28 +149,28 @@ describe('up', () => {
 });
 
 describe('after kill -9', () => {
-  async function healsAlone(name: keyof UpResult['endpoints']['pids']): Promise<void> {
+  async function expectOnlyThisRestarts(name: keyof UpResult['endpoints']['pids']): Promise<void> {
     process.kill(result.endpoints.pids[name]!, 'SIGKILL');
     await expect.poll(async () => (await status(options)).summary).toBe('degraded');
     const findings = await doctor(options);
     expect(findings.filter((f) => f.level === 'problem').map((f) => f.subject)).toContain(name);
-    const healed = await up(options);
-    expect(healed.started).toEqual([name]);
-    expect(healed.endpoints).toEqual({
+    const restarted = await up(options);
+    expect(restarted.started).toEqual([name]);
+    expect(restarted.endpoints).toEqual({
       ...result.endpoints,
-      pids: { ...result.endpoints.pids, [name]: healed.endpoints.pids[name] },
+      pids: { ...result.endpoints.pids, [name]: restarted.endpoints.pids[name] },
     });
-    result = healed;
+    result = restarted;
     expect((await status(options)).summary).toBe('up');
   }
   it.each(['apiserver', 'worker', 'server'] as const)(
     'of %s, status reports it, and up restarts only that process, on the same ports',
-    healsAlone,
+    expectOnlyThisRestarts,
   );
   it.each(['etcd', 'controllerManager', 'scheduler', 'kwok', 'clusternet', 'temporal'] as const)(
     'of %s, status reports it, and up restarts only that process, on the same ports',
     { tags: ['nightly'] },
-    healsAlone,
+    expectOnlyThisRestarts,
   );
 
   it('of the worker, supervise restarts it automatically', { tags: ['nightly'] }, async () => {

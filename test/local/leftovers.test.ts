@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startDetached, stopProcess } from '../../local/processes.js';
-import { isAlive } from '../../local/state.js';
+import { isRecordedProcessAlive } from '../../local/state.js';
 import type { ProcessRecord } from '../../local/state.js';
-import { makeRoot, recordServer, removeLeftovers } from '../support/leftovers.js';
+import { createTestRoot, recordServer, removeLeftovers } from '../support/leftovers.js';
 
 let folder: string;
 const records: ProcessRecord[] = [];
@@ -22,7 +22,7 @@ afterAll(async () => {
 
 /** Starts a fake test run with its own server. */
 async function startRun(): Promise<{ root: string; record: ProcessRecord }> {
-  const root = await makeRoot(folder);
+  const root = await createTestRoot(folder);
   const own = join(root, 'some', 'server');
   await mkdir(own, { recursive: true });
   const record = await startDetached({
@@ -37,12 +37,15 @@ async function startRun(): Promise<{ root: string; record: ProcessRecord }> {
 }
 
 it('removes the servers and files of a test run whose process has exited, and keeps those of an active one', async () => {
-  const [gone, going] = [await startRun(), await startRun()];
+  const [exited, active] = [await startRun(), await startRun()];
   const { stdout } = await promisify(execFile)(process.execPath, ['-p', 'process.pid']);
-  await writeFile(join(gone.root, 'owner.json'), JSON.stringify({ pid: Number(stdout), identity: 'ended' }));
+  await writeFile(
+    join(exited.root, 'owner.json'),
+    JSON.stringify({ pid: Number(stdout), identity: 'ended' }),
+  );
 
   expect(await removeLeftovers(folder)).toBe(1);
-  expect(await isAlive(gone.record)).toBe(false);
-  expect(await isAlive(going.record)).toBe(true);
-  expect((await readdir(folder)).map((name) => join(folder, name))).toEqual([going.root]);
+  expect(await isRecordedProcessAlive(exited.record)).toBe(false);
+  expect(await isRecordedProcessAlive(active.record)).toBe(true);
+  expect((await readdir(folder)).map((name) => join(folder, name))).toEqual([active.root]);
 });

@@ -3,41 +3,41 @@ import { beforeAll, expect, it } from 'vitest';
 import { readEndpoints } from '../../local/endpoints.js';
 import { status } from '../../local/index.js';
 import { dataPaths } from '../../local/paths.js';
-import { heal, kill, mend } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
 import { servers } from '../support/servers.js';
 import { poll } from '../support/stack.js';
 
 const pids = async () => (await readEndpoints(dataPaths(servers.dataDir).endpoints))?.pids;
 /** Returns the HTTP status of a component's metrics endpoint, or the error. */
-const answer = (program: 'bridge' | 'worker'): Promise<number | string> =>
+const probeMetrics = (program: 'bridge' | 'worker'): Promise<number | string> =>
   fetch(servers.endpoints.metrics[program] ?? '', { signal: AbortSignal.timeout(2000) }).then(
     ({ status: code }) => code,
     (error: unknown) => String(error),
   );
 
-let changed: number | null | undefined;
+let reconfiguredPid: number | null | undefined;
 beforeAll(async () => {
   await kill('bridge');
-  await heal({ DROVER_LOG_LEVEL: 'warn' });
+  await restartDeadComponents({ DROVER_LOG_LEVEL: 'warn' });
   const before = await pids();
-  changed = before?.bridge;
+  reconfiguredPid = before?.bridge;
   process.kill(before?.worker ?? NaN, 'SIGSTOP');
   await kill('apiserver');
-  expect(await answer('worker')).toMatch(/TimeoutError/);
+  expect(await probeMetrics('worker')).toMatch(/TimeoutError/);
 });
 
 it('all processes run again, with their initial settings', { tags: ['nightly'] }, async () => {
-  await mend();
+  await repairStack();
   // Clients of the API server reconnect.
   const whole = await poll(
     () => status({ dataDir: servers.dataDir }),
     ({ summary }) => summary === 'up',
   );
   expect(whole.processes.map(({ state }) => state)).not.toContain('died');
-  expect(await answer('worker')).toBe(200);
-  expect(await answer('bridge')).toBe(200);
+  expect(await probeMetrics('worker')).toBe(200);
+  expect(await probeMetrics('bridge')).toBe(200);
   const { bridge } = (await pids()) ?? {};
-  expect(bridge).not.toBe(changed);
-  await mend();
+  expect(bridge).not.toBe(reconfiguredPid);
+  await repairStack();
   expect((await pids())?.bridge).toBe(bridge);
 });

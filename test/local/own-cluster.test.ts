@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { crd } from '../../api/core/crd.js';
+import { buildCrd } from '../../api/core/crd.js';
 import { down, up } from '../../local/index.js';
 import { dataPaths } from '../../local/paths.js';
 import { readState } from '../../local/state.js';
@@ -28,7 +28,7 @@ it('starts nothing before confirmation, or after it is declined', async () => {
   await mkdir(crdDir);
   await writeFile(
     join(crdDir, 'new.yaml'),
-    JSON.stringify(crd({ ...beaconKind, group: 'refused.drover.dev' })),
+    JSON.stringify(buildCrd({ ...beaconKind, group: 'refused.drover.dev' })),
   );
   const confirm = (): Promise<boolean> => Promise.resolve(false);
   await expect(

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { status } from '../../local/index.js';
-import { isAlive } from '../../local/state.js';
+import { isRecordedProcessAlive } from '../../local/state.js';
 import type { ProcessRecord } from '../../local/state.js';
-import { kill, mend } from '../support/parts.js';
+import { kill, repairStack } from '../support/parts.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
@@ -28,7 +28,7 @@ afterAll(async () => {
   await stack.close();
 });
 
-interface Ended {
+interface CliResult {
   code: number | null;
   err: string;
 }
@@ -37,7 +37,7 @@ interface Ended {
 function drover(
   args: string[],
   onText: (text: string, interrupt: () => void) => void = () => undefined,
-): Promise<Ended> {
+): Promise<CliResult> {
   const child = spawn(process.execPath, ['bin/drover.js', ...args], {
     stdio: ['ignore', 'ignore', 'pipe'],
     env: { ...process.env, NO_COLOR: '1', KUBECONFIG: undefined },
@@ -49,7 +49,7 @@ function drover(
   });
   return new Promise((resolve) => child.once('close', (code) => resolve({ code, err })));
 }
-const here = (...args: string[]): Promise<Ended> =>
+const runInStack = (...args: string[]): Promise<CliResult> =>
   drover([...args, '--data-dir', servers.dataDir, '-n', stack.namespace]);
 
 describe('Ctrl-C during "up"', () => {
@@ -72,7 +72,7 @@ describe('Ctrl-C during "up"', () => {
       expect(ended.err).toMatch(/stopped the processes that had been started: .*etcd/);
       expect(started.length).toBeGreaterThan(0);
       // An exited process keeps its PID until it is reaped.
-      const alive = () => Promise.all(started.map((record) => isAlive(record)));
+      const alive = () => Promise.all(started.map((record) => isRecordedProcessAlive(record)));
       expect(await poll(alive, (states) => !states.includes(true), 5000)).not.toContain(true);
       expect(await status({ dataDir })).toMatchObject({ summary: 'down', processes: [] });
     } finally {
@@ -82,10 +82,10 @@ describe('Ctrl-C during "up"', () => {
 });
 
 describe('"run"', () => {
-  afterEach(mend);
+  afterEach(repairStack);
 
   it('reports a misspelled parameter and a missing ServiceAccount before it prompts [S2.5]', async () => {
-    const { code, err } = await here('run', 'plain', '-p', 'targe=c');
+    const { code, err } = await runInStack('run', 'plain', '-p', 'targe=c');
     // There is no terminal to prompt on.
     expect(code).toBe(4);
     expect(err).toContain('parameter "targe" is not used; did you mean "target"?');
@@ -108,12 +108,12 @@ describe('"run"', () => {
           },
         };
         await writeFile(join(folder, 'plan.json'), JSON.stringify(plan));
-        const alone = await here('validate', folder, '--cluster');
+        const alone = await runInStack('validate', folder, '--cluster');
         expect(alone).toMatchObject({ code: 0 });
         expect(alone.err).toContain('0 errors, 1 warning');
         const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'nobody-made-it' } };
         await writeFile(join(folder, 'account.json'), JSON.stringify(account));
-        expect((await here('validate', folder, '--cluster')).err).toContain('0 errors, 0 warnings');
+        expect((await runInStack('validate', folder, '--cluster')).err).toContain('0 errors, 0 warnings');
       } finally {
         await rm(folder, { recursive: true, force: true });
       }
@@ -122,7 +122,7 @@ describe('"run"', () => {
 
   it('reports clearly that the bridge is unavailable', async () => {
     await kill('bridge');
-    const { code, err } = await here('run', 'plain', '--yes');
+    const { code, err } = await runInStack('run', 'plain', '--yes');
     expect(code).toBe(3);
     expect(err).toMatch(/error: the bridge is not responding/);
     expect(err).toMatch(/drover up" restarts processes that have exited/);

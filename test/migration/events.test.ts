@@ -9,74 +9,86 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Producer, stringSerializers } from '@platformatic/kafka';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { poll } from '../support/poll.js';
-import { encodeMessage } from '../../api/migration/event-codecs.js';
+import { encodeMigrationMessage } from '../../api/migration/event-codecs.js';
 import { dataPaths } from '../../local/paths.js';
 import { readState } from '../../local/state.js';
-import { historiesOf, record, textOf } from './support/histories.js';
-import { fresh, openStand, reasonsOf, type Stand } from './support/stand.js';
+import {
+  fetchMigrationHistories,
+  recordMigrationHistories,
+  extractHistoryText,
+} from './support/histories.js';
+import {
+  randomName,
+  startMigrationTestEnvironment,
+  reasonsOf,
+  type MigrationTestEnvironment,
+} from './support/stand.js';
 
-let stand: Stand;
+let environment: MigrationTestEnvironment;
 const KAFKA = { transport: 'kafka' } as const;
 
-const ports = async () => (await readState(dataPaths(stand.dataDir).state))?.ports;
-const isOn = (cluster: string, hub: string | null) =>
+const ports = async () => (await readState(dataPaths(environment.dataDir).state))?.ports;
+const waitUntilOn = (cluster: string, hub: string | null) =>
   poll(
-    () => stand.oracle(),
+    () => environment.oracle(),
     ({ clusters }) => clusters[cluster] === hub,
   );
 
 describe('with CloudEvents', { tags: ['nightly'], timeout: 400_000 }, () => {
   beforeAll(async () => {
-    stand = await openStand(await mkdtemp(join(tmpdir(), 'events-')), {
+    environment = await startMigrationTestEnvironment(await mkdtemp(join(tmpdir(), 'events-')), {
       hubs: { transport: 'http', protocol: 'directional' },
     });
   }, 600_000);
-  afterAll(() => stand.close());
+  afterAll(() => environment.close());
 
   it('migrates clusters over HTTP, with no kubeconfig in the workflow history [M9.1] [M9.2] [M9.3]', async () => {
-    const migration = await stand.migrate(await stand.clusters(3));
+    const migration = await environment.migrate(await environment.clusters(3));
     expect((await migration.ended()).status?.phase).toBe('Completed');
     expect(await migration.audit()).toEqual([]);
-    const history = await textOf([
-      ...(await historiesOf(stand.temporal, await migration.workflowId())).values(),
+    const history = await extractHistoryText([
+      ...(await fetchMigrationHistories(environment.temporal, await migration.workflowId())).values(),
     ]);
     expect(history).toContain('hubReport');
     expect(history).not.toMatch(/eyJhcGlWZXJzaW9u|eyJhbGci/);
   });
 
   it('reports with fields of the wrong type do not stop a run [M11.6]', async () => {
-    const [cluster] = await stand.clusters(1, { reconnect: 'never' });
-    const migration = await stand.migrate([cluster]);
-    await stand.flipped(cluster);
-    const run = stand.temporal.workflow.getHandle(await migration.workflowId());
+    const [cluster] = await environment.clusters(1, { reconnect: 'never' });
+    const migration = await environment.migrate([cluster]);
+    await environment.waitUntilFlipped(cluster);
+    const run = environment.temporal.workflow.getHandle(await migration.workflowId());
     const unprintable = { toString: 7 };
     await run.signal('hubReport', null);
     for (const fields of [{ errMessage: unprintable }, { clusterErrors: { [cluster]: unprintable } }])
       await run.signal('hubReport', {
-        eventId: fresh('event'),
+        eventId: randomName('event'),
         role: 'target',
         stage: 'Registering',
         round: 0,
         ...fields,
       });
-    await stand.setKnobs([cluster], { reconnect: '0s' });
+    await environment.setDelays([cluster], { reconnect: '0s' });
     expect((await migration.ended()).status?.phase).toBe('Completed');
   });
 
   describe('over Kafka', () => {
-    beforeAll(() => stand.revive(KAFKA).then(() => undefined), 600_000);
+    beforeAll(() => environment.restartDead(KAFKA).then(() => undefined), 600_000);
 
     it('migrates one cluster and rolls back another when the gateway and agents are killed [M9.2] [M9.8]', async () => {
       const [[good], [bad]] = await Promise.all([
-        stand.clusters(1),
-        stand.clusters(1, { reconnect: 'never' }),
+        environment.clusters(1),
+        environment.clusters(1, { reconnect: 'never' }),
       ]);
-      const migration = await stand.migrate([good, bad]);
-      await isOn(good, 'hub-b');
-      await isOn(bad, null);
-      await Promise.all([stand.kill('gateway'), ...stand.names.map((hub) => stand.kill('hubAgent', hub))]);
+      const migration = await environment.migrate([good, bad]);
+      await waitUntilOn(good, 'hub-b');
+      await waitUntilOn(bad, null);
+      await Promise.all([
+        environment.kill('gateway'),
+        ...environment.names.map((hub) => environment.kill('hubAgent', hub)),
+      ]);
       await migration.cancel();
-      await stand.revive(KAFKA);
+      await environment.restartDead(KAFKA);
       expect(reasonsOf(await migration.ended())).toMatchObject({
         phase: 'Failed',
         ResourceRolledBack: 'ResourceRolledBack',
@@ -84,24 +96,24 @@ describe('with CloudEvents', { tags: ['nightly'], timeout: 400_000 }, () => {
       });
       // A known limitation of this protocol: the target releases the cluster before the source accepts it again.
       expect(await migration.audit()).toEqual([expect.stringMatching(`^${bad} .RolledBack.: stranded`)]);
-      await record(stand.temporal, await migration.workflowId(), 'events');
+      await recordMigrationHistories(environment.temporal, await migration.workflowId(), 'events');
     });
 
     it('a migration completes after the broker is unavailable for longer than the stage timeout [M4.6]', async () => {
-      const [cluster] = await stand.clusters(1, { reconnect: 'never' });
-      const migration = await stand.migrate([cluster], { supportedConfigs: { stageTimeout: '10s' } });
-      await isOn(cluster, null);
-      await stand.kill('kafka');
-      await stand.setKnobs([cluster], { reconnect: '0s' });
+      const [cluster] = await environment.clusters(1, { reconnect: 'never' });
+      const migration = await environment.migrate([cluster], { supportedConfigs: { stageTimeout: '10s' } });
+      await waitUntilOn(cluster, null);
+      await environment.kill('kafka');
+      await environment.setDelays([cluster], { reconnect: '0s' });
       await sleep(15_000);
-      await stand.revive(KAFKA);
+      await environment.restartDead(KAFKA);
       expect((await migration.ended()).status?.phase).toBe('Completed');
       expect(await migration.audit()).toEqual([]);
     });
 
     it("reads snappy-compressed chunks, and drops and counts a report on another hub's topic [M9.1] [M9.2]", async () => {
       const { kafka, gateway } = (await ports()) ?? {};
-      const { data, ...attributes } = encodeMessage(
+      const { data, ...attributes } = encodeMigrationMessage(
         {
           kind: 'report',
           sender: 'hub-b',
@@ -121,7 +133,7 @@ describe('with CloudEvents', { tags: ['nightly'], timeout: 400_000 }, () => {
         ),
       });
       const text = JSON.stringify(data);
-      const whole = { id: fresh('event'), extsize: text.length };
+      const whole = { id: randomName('event'), extsize: text.length };
       const messages = [
         part('not JSON', { id: 'other' }),
         part(text.slice(0, 9), { ...whole, extoffset: 9 }),

@@ -9,58 +9,65 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { poll } from '../support/poll.js';
 import { droverIn } from '../support/drover.js';
-import { restrictRights } from './support/rights.js';
-import { openStand, type Stand } from './support/stand.js';
+import { restrictToDeployedRbac } from './support/rights.js';
+import { startMigrationTestEnvironment, type MigrationTestEnvironment } from './support/stand.js';
 
 const SHORT = { supportedConfigs: { stageTimeout: '8s' } };
-let stand: Stand;
+let environment: MigrationTestEnvironment;
 
 describe('with short limits', { tags: ['nightly'] }, () => {
   beforeAll(async () => {
-    stand = await openStand(await mkdtemp(join(tmpdir(), 'limits-')), {
+    environment = await startMigrationTestEnvironment(await mkdtemp(join(tmpdir(), 'limits-')), {
       durable: true,
       bridge: { DROVER_MIGRATION_DELETE_WAIT: '3s', DROVER_MIGRATION_LAST_ATTEMPT: '15s' },
     });
-    await restrictRights(stand.global);
+    await restrictToDeployedRbac(environment.global);
   }, 600_000);
-  afterAll(() => stand.close());
+  afterAll(() => environment.close());
 
   it('a deleted migration is removed in time, whether it is queued or cannot finish its rollback [M6.2]', async () => {
-    const [cluster] = await stand.clusters(1, { reconnect: 'never', return: 'never' });
-    const migration = await stand.migrate([cluster]);
-    await stand.flipped(cluster);
-    const waiting = await stand.migrate([cluster]);
-    await waiting.says('MigrationStarted', migration.name);
+    const [cluster] = await environment.clusters(1, { reconnect: 'never', return: 'never' });
+    const migration = await environment.migrate([cluster]);
+    await environment.waitUntilFlipped(cluster);
+    const waiting = await environment.migrate([cluster]);
+    await waiting.waitForMessage('MigrationStarted', migration.name);
     for (const one of [waiting, migration]) {
-      await stand.global.delete(one.key);
+      await environment.global.delete(one.key);
       await one.gone();
     }
     await migration.event('CompensationIncomplete');
-    await stand.setKnobs([cluster], { return: '0s' });
+    await environment.setDelays([cluster], { return: '0s' });
     await poll(migration.locks, (locks) => locks.length === 0);
     expect(await migration.audit({ [cluster]: { result: 'RolledBack' } })).toEqual([]);
   });
 
   it('a cluster that is secured too late is cleaned up on request [M6.4] [M1.8]', async () => {
-    const [cluster] = await stand.clusters(1, { secure: 'never' });
-    const migration = await stand.migrate([cluster], SHORT);
+    const [cluster] = await environment.clusters(1, { secure: 'never' });
+    const migration = await environment.migrate([cluster], SHORT);
     await migration.ended();
     expect(await migration.results()).toMatchObject({ [cluster]: { result: 'CleanupPending' } });
-    await stand.setKnobs([cluster], { secure: '0s' });
-    const { out } = await droverIn(stand.dataDir, 'migration', 'clean', migration.name, '--yes', '--watch');
+    await environment.setDelays([cluster], { secure: '0s' });
+    const { out } = await droverIn(
+      environment.dataDir,
+      'migration',
+      'clean',
+      migration.name,
+      '--yes',
+      '--watch',
+    );
     expect(out).toMatch(/Migrated: +c-/);
     await migration.ended();
     expect(await migration.audit()).toEqual([]);
   });
 
   it('a migration completes after Temporal is unavailable for longer than the stage timeout [M4.6]', async () => {
-    const [cluster] = await stand.clusters(1, { reconnect: 'never' });
-    const migration = await stand.migrate([cluster], SHORT);
-    await stand.flipped(cluster);
-    await stand.kill('temporal');
-    await stand.setKnobs([cluster], { reconnect: '0s' });
+    const [cluster] = await environment.clusters(1, { reconnect: 'never' });
+    const migration = await environment.migrate([cluster], SHORT);
+    await environment.waitUntilFlipped(cluster);
+    await environment.kill('temporal');
+    await environment.setDelays([cluster], { reconnect: '0s' });
     await sleep(25_000);
-    await stand.revive();
+    await environment.restartDead();
     expect((await migration.ended()).status?.phase).toBe('Completed');
     expect(await migration.audit()).toEqual([]);
   });
@@ -72,8 +79,8 @@ describe('with short limits', { tags: ['nightly'] }, () => {
       name: 'managedclustermigrations.global-hub.open-cluster-management.io',
     };
     const theirs = { spec: { names: { shortNames: ['mcm', 'theirs'] } } };
-    await stand.global.patch(key, theirs, { kind: 'merge' });
-    await stand.revive();
-    expect(await stand.global.get(key)).toMatchObject(theirs);
+    await environment.global.patch(key, theirs, { kind: 'merge' });
+    await environment.restartDead();
+    expect(await environment.global.get(key)).toMatchObject(theirs);
   });
 });

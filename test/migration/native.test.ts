@@ -10,62 +10,79 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { poll } from '../support/poll.js';
 import { ANNOTATIONS, LABELS } from '../../api/core/group.js';
 import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
-import { linkOf } from '../../api/migration/hub-link.js';
-import { GLOBAL_HUB_NAMESPACE, MARK, MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
-import { conditionOf } from '../../api/migration/run-record.js';
-import { applyDefinitions } from '../../local/apply.js';
-import { thinDefinition } from '../../local/hubs/objects.js';
+import { readHubLink } from '../../api/migration/hub-link.js';
+import { GLOBAL_HUB_NAMESPACE, MIGRATION_MARK, MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
+import { findMigrationCondition } from '../../api/migration/run-record.js';
+import { applyCrds } from '../../local/apply.js';
+import { buildSchemalessCrd } from '../../local/hubs/objects.js';
 import { hubQueues, type MigrationInput } from '../../workflows/migration/contract.js';
 import { createWorkflows } from '../../client/runs/workflows.js';
 import { droverIn } from '../support/drover.js';
-import { historiesOf, record, textOf } from './support/histories.js';
-import { DOOMED, fresh, openStand, reasonsOf, UNADMITTED, type Handle, type Stand } from './support/stand.js';
+import {
+  fetchMigrationHistories,
+  recordMigrationHistories,
+  extractHistoryText,
+} from './support/histories.js';
+import {
+  DISPOSABLE_NAMESPACE,
+  randomName,
+  startMigrationTestEnvironment,
+  reasonsOf,
+  NO_ADMISSION_NAMESPACE,
+  type MigrationHandle,
+  type MigrationTestEnvironment,
+} from './support/stand.js';
 
 const NIGHTLY = { tags: ['nightly'] };
-let stand: Stand;
+let environment: MigrationTestEnvironment;
 
 beforeAll(async () => {
-  stand = await openStand(await mkdtemp(join(tmpdir(), 'hubs-')));
-  await stand.global.create({
+  environment = await startMigrationTestEnvironment(await mkdtemp(join(tmpdir(), 'hubs-')));
+  await environment.global.create({
     ...HUB_KINDS.namespace,
-    metadata: { name: UNADMITTED, labels: { [LABELS.admission]: 'disabled' } },
+    metadata: { name: NO_ADMISSION_NAMESPACE, labels: { [LABELS.admission]: 'disabled' } },
   });
 }, 600_000);
-afterAll(() => stand.close());
+afterAll(() => environment.close());
 
-const drover = (line: string) => droverIn(stand.dataDir, ...line.split(' '));
+const drover = (line: string) => droverIn(environment.dataDir, ...line.split(' '));
 
 /** A migration that stays in Registering, with its one cluster between the hubs. */
-async function held(metadata = {}): Promise<{ cluster: string; migration: Handle }> {
-  const [cluster] = await stand.clusters(1, { reconnect: 'never' });
-  const migration = await stand.migrate([cluster], {}, metadata);
-  await stand.flipped(cluster);
+async function startHeldMigration(metadata = {}): Promise<{ cluster: string; migration: MigrationHandle }> {
+  const [cluster] = await environment.clusters(1, { reconnect: 'never' });
+  const migration = await environment.migrate([cluster], {}, metadata);
+  await environment.waitUntilFlipped(cluster);
   return { cluster, migration };
 }
 
 describe('migrating clusters', () => {
   it('migrates clusters, leaves nothing behind and leaks no secret [M1.1] [M1.6] [M4.8] [M7.1] [M8.1] [M8.3] [M11.1] [M11.3] [M11.6]', async () => {
-    const clusters = await stand.clusters(2, { reconnect: 'never' });
-    const canary = fresh('canary');
+    const clusters = await environment.clusters(2, { reconnect: 'never' });
+    const canary = randomName('canary');
     const key = { ...HUB_KINDS.cluster, name: clusters[0] };
-    await stand.hub('hub-a').patch(key, { metadata: { labels: { canary } } }, { kind: 'merge' });
-    const migration = await stand.migrate(clusters);
-    await stand.flipped(...clusters);
+    await environment.hub('hub-a').patch(key, { metadata: { labels: { canary } } }, { kind: 'merge' });
+    const migration = await environment.migrate(clusters);
+    await environment.waitUntilFlipped(...clusters);
     const workflowId = await migration.workflowId();
-    expect(await stand.temporal.workflow.getHandle(workflowId).query('progress')).toMatchObject({
+    expect(await environment.temporal.workflow.getHandle(workflowId).query('progress')).toMatchObject({
       phase: 'Registering',
     });
     type Secret = { data: Record<string, string> };
     const { token = '' } =
-      (await stand.global.get<Secret>({ ...HUB_KINDS.secret, namespace: 'hub-b', name: migration.name }))
-        ?.data ?? {};
+      (
+        await environment.global.get<Secret>({
+          ...HUB_KINDS.secret,
+          namespace: 'hub-b',
+          name: migration.name,
+        })
+      )?.data ?? {};
     const { kubeconfig = '' } =
       (
-        await stand
+        await environment
           .hub('hub-a')
           .get<Secret>({ ...HUB_KINDS.secret, namespace: 'multicluster-engine', name: 'bootstrap-hub-b' })
       )?.data ?? {};
-    await stand.setKnobs(clusters, { reconnect: '0s' });
+    await environment.setDelays(clusters, { reconnect: '0s' });
 
     const ended = await migration.ended();
     expect(reasonsOf(ended)).toMatchObject({
@@ -78,7 +95,7 @@ describe('migrating clusters', () => {
       ResourceCleaned: 'ResourceCleaned',
     });
     expect(await migration.audit()).toEqual([]);
-    expect((await stand.hub('hub-b').get(key))?.metadata.labels).toMatchObject({ canary });
+    expect((await environment.hub('hub-b').get(key))?.metadata.labels).toMatchObject({ canary });
     for (const reason of [
       'MigrationStarted',
       'Initializing',
@@ -89,36 +106,39 @@ describe('migrating clusters', () => {
     ])
       await migration.event(reason);
 
-    const histories = await historiesOf(stand.temporal, workflowId);
+    const histories = await fetchMigrationHistories(environment.temporal, workflowId);
     expect([...histories.keys()].map((id) => id.slice(workflowId.length))).toEqual([
       '',
       '/deploy/1',
       '/register/1',
       '/clean/1',
     ]);
-    const programs = await Promise.all([
-      stand.processOf('bridge'),
-      stand.processOf('worker'),
-      ...stand.names.map((hub) => stand.processOf('hubAgent', hub)),
+    const processes = await Promise.all([
+      environment.processOf('bridge'),
+      environment.processOf('worker'),
+      ...environment.names.map((hub) => environment.processOf('hubAgent', hub)),
     ]);
-    const history = await textOf([...histories.values()]);
+    const history = await extractHistoryText([...histories.values()]);
     expect(history).toContain('"parcel"');
     expect(history).toContain(hubQueues(workflowId.split('/')[1] ?? '', 'hub-b').waits);
     const seen = [
       history,
       JSON.stringify([ended, await migration.events(), await migration.data()]),
-      ...(await Promise.all(programs.map(({ log }) => readFile(log, 'utf8')))),
+      ...(await Promise.all(processes.map(({ log }) => readFile(log, 'utf8')))),
     ].join();
     expect([token, atob(token), kubeconfig, canary].filter((secret) => seen.includes(secret))).toEqual([]);
-    await record(stand.temporal, workflowId, 'completed');
+    await recordMigrationHistories(environment.temporal, workflowId, 'completed');
     await migration.request('rollback');
     await migration.event('RequestIgnored');
   });
 
   it('keeps the seven of ten clusters that arrived, and rolls back the other three [M1.7] [M3.6] [M5.3] [M6.1] [M7.2]', async () => {
-    const [good, bad] = await Promise.all([stand.clusters(7), stand.clusters(3, { reconnect: 'never' })]);
-    const migration = await stand.migrate([...good, ...bad]);
-    await migration.says('ClusterRegistered', '7 of 10 clusters registered');
+    const [good, bad] = await Promise.all([
+      environment.clusters(7),
+      environment.clusters(3, { reconnect: 'never' }),
+    ]);
+    const migration = await environment.migrate([...good, ...bad]);
+    await migration.waitForMessage('ClusterRegistered', '7 of 10 clusters registered');
     expect(await drover(`migration cancel ${migration.name} --yes --watch`)).toMatchObject({
       code: 2,
       out: expect.stringMatching(/RolledBack: +c-/),
@@ -136,7 +156,7 @@ describe('migrating clusters', () => {
     });
     expect(await migration.audit()).toEqual([]);
     expect(await migration.event('RegisteringFailed', 3)).toHaveLength(3);
-    await record(stand.temporal, await migration.workflowId(), 'partly-rolled-back');
+    await recordMigrationHistories(environment.temporal, await migration.workflowId(), 'partly-rolled-back');
     await migration.request('rollback');
     expect(await migration.event('RequestIgnored')).toEqual([
       expect.stringContaining('nothing is left to do'),
@@ -147,26 +167,26 @@ describe('migrating clusters', () => {
     'continues after the bridge, the worker and both agents are killed (restart fault 1) [M10.1] [M11.4]',
     NIGHTLY,
     async () => {
-      const { cluster, migration } = await held();
+      const { cluster, migration } = await startHeldMigration();
       await Promise.all([
-        stand.kill('bridge'),
-        stand.kill('worker'),
-        ...stand.names.map((hub) => stand.kill('hubAgent', hub)),
+        environment.kill('bridge'),
+        environment.kill('worker'),
+        ...environment.names.map((hub) => environment.kill('hubAgent', hub)),
       ]);
-      await stand.setKnobs([cluster], { reconnect: '0s' });
-      await stand.revive();
+      await environment.setDelays([cluster], { reconnect: '0s' });
+      await environment.restartDead();
       expect((await migration.ended()).status?.phase).toBe('Completed');
       expect(await migration.audit()).toEqual([]);
     },
   );
 
   it('names the agent that is not picking up tasks [M8.2]', NIGHTLY, async () => {
-    const clusters = await stand.clusters(1);
-    await stand.kill('hubAgent', 'hub-b');
-    const migration = await stand.migrate(clusters);
-    const waiting = await migration.says('Progressing', 'has not picked up a task');
-    await stand.revive();
-    expect(conditionOf(waiting, 'Progressing')).toMatchObject({
+    const clusters = await environment.clusters(1);
+    await environment.kill('hubAgent', 'hub-b');
+    const migration = await environment.migrate(clusters);
+    const waiting = await migration.waitForMessage('Progressing', 'has not picked up a task');
+    await environment.restartDead();
+    expect(findMigrationCondition(waiting, 'Progressing')).toMatchObject({
       reason: 'AgentUnreachable',
       message: expect.stringContaining('hub-b'),
     });
@@ -176,16 +196,16 @@ describe('migrating clusters', () => {
 
 describe('the queue', () => {
   it('runs different hub pairs concurrently, and advances past a failed, a canceled and a deleted migration (restart fault 6) [M2.1] [M2.3] [M2.4] [M6.2]', async () => {
-    const { cluster, migration: first } = await held();
-    const failing = await stand.migrate(['missing'], {}, { name: fresh('a') });
-    const cancelled = await stand.migrate([cluster], {}, { name: fresh('b') });
-    const last = await stand.migrate(await stand.clusters(1), {}, { name: fresh('c') });
-    const opposite = await stand.migrate(await stand.clusters(1, { on: 'hub-b' }), {
+    const { cluster, migration: first } = await startHeldMigration();
+    const failing = await environment.migrate(['missing'], {}, { name: randomName('a') });
+    const cancelled = await environment.migrate([cluster], {}, { name: randomName('b') });
+    const last = await environment.migrate(await environment.clusters(1), {}, { name: randomName('c') });
+    const opposite = await environment.migrate(await environment.clusters(1, { on: 'hub-b' }), {
       from: 'hub-b',
       to: 'hub-a',
     });
     expect((await opposite.ended()).status?.phase).toBe('Completed');
-    expect(reasonsOf(await failing.says('MigrationStarted', first.name))).toMatchObject({
+    expect(reasonsOf(await failing.waitForMessage('MigrationStarted', first.name))).toMatchObject({
       phase: 'Pending',
       MigrationStarted: 'Waiting',
     });
@@ -195,7 +215,7 @@ describe('the queue', () => {
       ResourceValidated: 'Cancelled',
     });
 
-    await stand.global.delete(first.key);
+    await environment.global.delete(first.key);
     await first.gone();
     expect(reasonsOf(await failing.ended()).ResourceValidated).toBe('ClusterNotFound');
     expect((await last.ended()).status?.phase).toBe('Completed');
@@ -204,17 +224,17 @@ describe('the queue', () => {
   });
 
   it('advances past a terminated migration, which a later request rolls back [M1.2] [M2.5] [M6.4] [M6.5]', async () => {
-    const { cluster, migration } = await held();
-    await migration.says('ClusterRegistered', '0 of 1');
+    const { cluster, migration } = await startHeldMigration();
+    await migration.waitForMessage('ClusterRegistered', '0 of 1');
     await migration.request('rollback');
     expect(await migration.event('RequestIgnored')).toEqual([expect.stringContaining('is Registering')]);
-    const next = await stand.migrate([cluster]);
-    await stand.temporal.workflow.getHandle(await migration.workflowId()).terminate();
-    expect(conditionOf(await migration.ended(), 'ClusterRegistered')).toMatchObject({
+    const next = await environment.migrate([cluster]);
+    await environment.temporal.workflow.getHandle(await migration.workflowId()).terminate();
+    expect(findMigrationCondition(await migration.ended(), 'ClusterRegistered')).toMatchObject({
       reason: 'Error',
       message: expect.stringMatching(/^RunTerminated.*rollback/),
     });
-    expect(conditionOf(await next.ended(), 'ResourceValidated')?.message).toContain(
+    expect(findMigrationCondition(await next.ended(), 'ResourceValidated')?.message).toContain(
       `${migration.name} has claimed it`,
     );
     expect(await migration.results()).toMatchObject({ [cluster]: { result: 'RollbackPending' } });
@@ -224,7 +244,7 @@ describe('the queue', () => {
     expect(reasonsOf(ended)).toMatchObject({ phase: 'Failed', ResourceRolledBack: 'ResourceRolledBack' });
     expect(ended.metadata.annotations?.[MIGRATION_ANNOTATIONS.epoch]).toBe('2');
     expect(await migration.audit()).toEqual([]);
-    await record(stand.temporal, await migration.workflowId(), 'requested-rollback');
+    await recordMigrationHistories(environment.temporal, await migration.workflowId(), 'requested-rollback');
   });
 
   it('starts nothing while the Global Hub manager has replicas, and fails a migration that the manager started [M2.6]', async () => {
@@ -232,11 +252,11 @@ describe('the queue', () => {
     const manager = {
       apiVersion: 'apps/v1',
       kind: 'Deployment',
-      namespace: UNADMITTED,
+      namespace: NO_ADMISSION_NAMESPACE,
       name: 'multicluster-global-hub-manager',
     };
     const { apiVersion, kind, ...metadata } = manager;
-    await stand.global.create({
+    await environment.global.create({
       apiVersion,
       kind,
       metadata,
@@ -245,16 +265,16 @@ describe('the queue', () => {
         template: { metadata: { labels }, spec: { containers: [{ name: 'manager', image: 'manager' }] } },
       },
     });
-    const migration = await stand.migrate(['any'], {}, { namespace: UNADMITTED });
+    const migration = await environment.migrate(['any'], {}, { namespace: NO_ADMISSION_NAMESPACE });
     await migration.event('OriginalControllerRunning');
     expect((await migration.read()).status).toBeUndefined();
-    await stand.global.patch(
+    await environment.global.patch(
       migration.key,
       { status: { phase: 'Deploying' } },
       { kind: 'merge', subresource: 'status' },
     );
-    await stand.global.delete(manager);
-    expect(conditionOf(await migration.ended(), 'Succeeded')?.message).toMatch(
+    await environment.global.delete(manager);
+    expect(findMigrationCondition(await migration.ended(), 'Succeeded')?.message).toMatch(
       /^AbandonedByPreviousController/,
     );
   });
@@ -268,15 +288,15 @@ describe('deletion', NIGHTLY, () => {
     ['Rollbacking', 'RolledBack', 'ResourceRolledBack'],
     ['Cleaning', 'Migrated', 'ResourceCleaned'],
   ] as const)('in %s leaves the cluster %s [M6.2]', async (phase, result, type) => {
-    const [cluster] = await stand.clusters(1, {
+    const [cluster] = await environment.clusters(1, {
       secure: 'never',
       return: 'never',
       reconnect: phase === 'Cleaning' ? '0s' : 'never',
     });
-    const target = stand.hub('hub-b');
+    const target = environment.hub('hub-b');
     const namespace = { ...HUB_KINDS.namespace, name: cluster };
-    if (phase === 'Validating') await stand.kill('hubAgent', 'hub-b');
-    if (phase === 'Initializing') await stand.setKnobs(['hub-b'], { token: 'never' });
+    if (phase === 'Validating') await environment.kill('hubAgent', 'hub-b');
+    if (phase === 'Initializing') await environment.setDelays(['hub-b'], { token: 'never' });
     if (phase === 'Deploying') {
       await target.create({
         ...HUB_KINDS.namespace,
@@ -284,24 +304,26 @@ describe('deletion', NIGHTLY, () => {
       });
       await target.delete(namespace);
     }
-    const migration = await stand.migrate([cluster]);
-    if (phase === 'Rollbacking') await stand.flipped(cluster).then(migration.cancel);
-    expect((await migration.says(type, '')).status?.phase).toBe(phase);
-    await stand.global.delete(migration.key);
+    const migration = await environment.migrate([cluster]);
+    if (phase === 'Rollbacking') await environment.waitUntilFlipped(cluster).then(migration.cancel);
+    expect((await migration.waitForMessage(type, '')).status?.phase).toBe(phase);
+    await environment.global.delete(migration.key);
     if (phase === 'Deploying') {
-      await migration.says('ResourceRolledBack', '');
+      await migration.waitForMessage('ResourceRolledBack', '');
       await target.patch(namespace, { metadata: { finalizers: [] } }, { kind: 'merge' });
     }
-    await stand.setKnobs([cluster], { secure: '0s', return: '0s' });
+    await environment.setDelays([cluster], { secure: '0s', return: '0s' });
     await migration.gone();
-    await stand.setKnobs(['hub-b'], { token: '0s' });
-    if (phase === 'Validating') await stand.revive();
+    await environment.setDelays(['hub-b'], { token: '0s' });
+    if (phase === 'Validating') await environment.restartDead();
     expect(await migration.audit({ [cluster]: { result } })).toEqual([]);
   });
 
   it('by force lets the run roll back after its object is removed [M6.2]', async () => {
-    const { cluster, migration } = await held({ annotations: { [ANNOTATIONS.forceDelete]: 'true' } });
-    await stand.global.delete(migration.key);
+    const { cluster, migration } = await startHeldMigration({
+      annotations: { [ANNOTATIONS.forceDelete]: 'true' },
+    });
+    await environment.global.delete(migration.key);
     await migration.gone();
     expect(await migration.event('CompensationIncomplete')).toEqual([expect.stringContaining(cluster)]);
     await poll(migration.locks, (locks) => locks.length === 0);
@@ -309,12 +331,12 @@ describe('deletion', NIGHTLY, () => {
   });
 
   it('of the namespace rolls the migration back, then lets the namespace terminate [M6.2]', async () => {
-    const namespace = { ...HUB_KINDS.namespace, name: DOOMED };
-    await stand.global.create({ ...HUB_KINDS.namespace, metadata: { name: DOOMED } });
-    const { cluster, migration } = await held({ namespace: DOOMED });
-    await stand.global.delete(namespace);
+    const namespace = { ...HUB_KINDS.namespace, name: DISPOSABLE_NAMESPACE };
+    await environment.global.create({ ...HUB_KINDS.namespace, metadata: { name: DISPOSABLE_NAMESPACE } });
+    const { cluster, migration } = await startHeldMigration({ namespace: DISPOSABLE_NAMESPACE });
+    await environment.global.delete(namespace);
     await poll(
-      () => stand.global.get(namespace),
+      () => environment.global.get(namespace),
       (found) => found === undefined,
     );
     expect(await migration.audit({ [cluster]: { result: 'RolledBack' } })).toEqual([]);
@@ -323,38 +345,46 @@ describe('deletion', NIGHTLY, () => {
 
 describe('bad input', () => {
   it('is rejected by the CRD, or otherwise fails without a run [M1.1] [M1.3] [M2.3]', async () => {
-    const namespace = UNADMITTED;
-    await expect(stand.migrate(undefined, {}, { namespace })).rejects.toThrow('exactly one of');
+    const namespace = NO_ADMISSION_NAMESPACE;
+    await expect(environment.migrate(undefined, {}, { namespace })).rejects.toThrow('exactly one of');
     await expect(
-      stand.migrate(['a'], { includedManagedClustersPlacementRef: 'p' }, { namespace }),
+      environment.migrate(['a'], { includedManagedClustersPlacementRef: 'p' }, { namespace }),
     ).rejects.toThrow('exactly one of');
-    await stand.global.create({
+    await environment.global.create({
       ...HUB_KINDS.configMap,
       metadata: { namespace, name: 'taken' },
       data: { mine: 'yes' },
     });
     const cases = {
-      'spec.to: "hub-a" is the same as spec.from': await stand.migrate(['a'], { to: 'hub-a' }, { namespace }),
-      RestoredCopy: await stand.migrate(
+      'spec.to: "hub-a" is the same as spec.from': await environment.migrate(
+        ['a'],
+        { to: 'hub-a' },
+        { namespace },
+      ),
+      RestoredCopy: await environment.migrate(
         ['a'],
         {},
         { namespace, annotations: { [ANNOTATIONS.stamp]: 'another' } },
       ),
-      'the results need that name': await stand.migrate(['a'], {}, { namespace, name: 'taken' }),
+      'the results need that name': await environment.migrate(['a'], {}, { namespace, name: 'taken' }),
     };
     for (const [text, migration] of Object.entries(cases)) {
       const ended = await migration.ended();
-      expect(conditionOf(ended, 'ResourceValidated')).toMatchObject({
+      expect(findMigrationCondition(ended, 'ResourceValidated')).toMatchObject({
         reason: 'ResourceInvalid',
         message: expect.stringContaining(text),
       });
-      expect(conditionOf(ended, 'RunRecorded')).toBeUndefined();
+      expect(findMigrationCondition(ended, 'RunRecorded')).toBeUndefined();
     }
     expect(await cases['the results need that name'].data()).toEqual({ mine: 'yes' });
   });
 
   it("in the run's annotations is reverted if no admission webhook rejects it [M1.2]", async () => {
-    const migration = await stand.migrate(['a'], { to: 'nowhere' }, { namespace: UNADMITTED });
+    const migration = await environment.migrate(
+      ['a'],
+      { to: 'nowhere' },
+      { namespace: NO_ADMISSION_NAMESPACE },
+    );
     const { metadata } = await migration.ended();
     await migration.annotate({ [MIGRATION_ANNOTATIONS.runId]: 'edited', [ANNOTATIONS.stamp]: 'edited' });
     const restored = await poll(
@@ -369,25 +399,25 @@ describe('bad input', () => {
     'is rejected by the admission webhook, which also records the requester [M1.2] [M1.3] [M1.8]',
     NIGHTLY,
     async () => {
-      await expect(stand.migrate(['a'], { supportedConfigs: { stageTimeout: '25h' } })).rejects.toThrow(
+      await expect(environment.migrate(['a'], { supportedConfigs: { stageTimeout: '25h' } })).rejects.toThrow(
         'stageTimeout',
       );
-      const migration = await stand.migrate(['a'], {}, { namespace: GLOBAL_HUB_NAMESPACE });
+      const migration = await environment.migrate(['a'], {}, { namespace: GLOBAL_HUB_NAMESPACE });
       expect((await migration.ended()).metadata.annotations?.[ANNOTATIONS.requestedBy]).toBe('drover:admin');
       await expect(migration.annotate({ [MIGRATION_ANNOTATIONS.epoch]: '7' })).rejects.toThrow(
         'cannot be changed',
       );
       await expect(
-        stand.global.patch(migration.key, { spec: { to: 'hub-c' } }, { kind: 'merge' }),
+        environment.global.patch(migration.key, { spec: { to: 'hub-c' } }, { kind: 'merge' }),
       ).rejects.toThrow('spec: cannot be changed');
     },
   );
 
   it('is detected by a preflight check, which claims no cluster [M3.2] [M7.2]', async () => {
-    const [name, other = ''] = await stand.clusters(2);
-    const source = stand.hub('hub-a');
+    const [name, other = ''] = await environment.clusters(2);
+    const source = environment.hub('hub-a');
     const hive = { apiVersion: 'hive.openshift.io/v1', kind: 'ClusterDeployment' };
-    await applyDefinitions(source, [thinDefinition(hive)]);
+    await applyCrds(source, [buildSchemalessCrd(hive)]);
     await poll(
       () => source.raw({ method: 'GET', path: '/apis' }),
       (groups) => JSON.stringify(groups).includes(hive.apiVersion),
@@ -403,17 +433,17 @@ describe('bad input', () => {
     });
     expect(await drover(`migration preflight ${other} --from hub-a --to hub-b`)).toMatchObject({ code: 0 });
     expect(
-      (await source.get({ ...HUB_KINDS.cluster, name: other }))?.metadata.annotations?.[MARK],
+      (await source.get({ ...HUB_KINDS.cluster, name: other }))?.metadata.annotations?.[MIGRATION_MARK],
     ).toBeUndefined();
   });
 });
 
 describe('an attacker with access only to Temporal', () => {
   it('cannot move a cluster with a stolen, altered or unsigned token [M8.4]', async () => {
-    const { cluster, migration } = await held();
+    const { cluster, migration } = await startHeldMigration();
     const workflowId = await migration.workflowId();
-    const { runId, taskQueue } = await stand.temporal.workflow.getHandle(workflowId).describe();
-    const { voucher, times } = (await createWorkflows(stand.temporal).input(
+    const { runId, taskQueue } = await environment.temporal.workflow.getHandle(workflowId).describe();
+    const { voucher, times } = (await createWorkflows(environment.temporal).input(
       workflowId,
       runId,
     )) as MigrationInput;
@@ -425,27 +455,29 @@ describe('an attacker with access only to Temporal', () => {
     for (const [id, forged] of Object.entries(forgeries)) {
       const args = [{ voucher: forged, times, batch: { kind: 'withdraw', number: 1, clusters: [cluster] } }];
       expect(
-        await stand.temporal.workflow.execute('migrationBatch', { workflowId: id, taskQueue, args }),
+        await environment.temporal.workflow.execute('migrationBatch', { workflowId: id, taskQueue, args }),
       ).toMatchObject({
         done: [],
         failures: { [cluster]: { message: expect.stringMatching(/signed token|token signed/) } },
       });
     }
-    expect(await stand.hub('hub-a').get({ ...HUB_KINDS.cluster, name: cluster })).toMatchObject({
+    expect(await environment.hub('hub-a').get({ ...HUB_KINDS.cluster, name: cluster })).toMatchObject({
       spec: { hubAcceptsClient: false },
     });
-    await stand.setKnobs([cluster], { reconnect: '0s' });
+    await environment.setDelays([cluster], { reconnect: '0s' });
     expect((await migration.ended()).status?.phase).toBe('Completed');
   });
 
   it('cannot impersonate an agent with a different key [M8.2] [M8.4]', NIGHTLY, async () => {
     const [a, b] = await Promise.all(
-      stand.names.map(async (name) => linkOf(await stand.global.get({ ...HUB_KINDS.cluster, name })).key),
+      environment.names.map(
+        async (name) => readHubLink(await environment.global.get({ ...HUB_KINDS.cluster, name })).key,
+      ),
     );
     expect(await drover(`migration agents trust hub-b --key=${a} --yes`)).toMatchObject({ code: 0 });
-    const ended = await (await stand.migrate(['any'])).ended();
+    const ended = await (await environment.migrate(['any'])).ended();
     await drover(`migration agents trust hub-b --key=${b} --yes`);
-    expect(conditionOf(ended, 'ResourceValidated')).toMatchObject({
+    expect(findMigrationCondition(ended, 'ResourceValidated')).toMatchObject({
       reason: 'HubClusterInvalid',
       message: expect.stringContaining('is not the trusted key'),
     });

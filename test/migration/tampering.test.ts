@@ -5,33 +5,38 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
 import { droverIn } from '../support/drover.js';
-import { openStand, reasonsOf, type Handle, type Stand } from './support/stand.js';
+import {
+  startMigrationTestEnvironment,
+  reasonsOf,
+  type MigrationHandle,
+  type MigrationTestEnvironment,
+} from './support/stand.js';
 
-let stand: Stand;
+let environment: MigrationTestEnvironment;
 
 const MALFORMED = [null, 7, 'text', [], { batch: 'register/1', done: {}, reason: 7 }];
 
-const eraseConditions = ({ key }: Handle) =>
-  stand.global.patch(key, { status: { conditions: [] } }, { kind: 'merge', subresource: 'status' });
+const eraseConditions = ({ key }: MigrationHandle) =>
+  environment.global.patch(key, { status: { conditions: [] } }, { kind: 'merge', subresource: 'status' });
 
 async function registering() {
-  const [cluster] = await stand.clusters(1, { reconnect: 'never' });
-  const migration = await stand.migrate([cluster]);
-  await stand.flipped(cluster);
-  await migration.says('ClusterRegistered', '0 of 1');
-  return { cluster, migration, run: stand.temporal.workflow.getHandle(await migration.workflowId()) };
+  const [cluster] = await environment.clusters(1, { reconnect: 'never' });
+  const migration = await environment.migrate([cluster]);
+  await environment.waitUntilFlipped(cluster);
+  await migration.waitForMessage('ClusterRegistered', '0 of 1');
+  return { cluster, migration, run: environment.temporal.workflow.getHandle(await migration.workflowId()) };
 }
 
 describe('a migration', { tags: ['nightly'] }, () => {
   beforeAll(async () => {
-    stand = await openStand(await mkdtemp(join(tmpdir(), 'tampering-')));
+    environment = await startMigrationTestEnvironment(await mkdtemp(join(tmpdir(), 'tampering-')));
   }, 600_000);
-  afterAll(() => stand.close());
+  afterAll(() => environment.close());
 
   it('completes even if its conditions are erased [M1.2] [M2.6]', async () => {
     const { cluster, migration } = await registering();
     await eraseConditions(migration);
-    await stand.setKnobs([cluster], { reconnect: '0s' });
+    await environment.setDelays([cluster], { reconnect: '0s' });
     expect(reasonsOf(await migration.ended())).toMatchObject({
       phase: 'Completed',
       ResourceValidated: 'ResourceValidated',
@@ -55,19 +60,19 @@ describe('a migration', { tags: ['nightly'] }, () => {
       await Promise.all(MALFORMED.map((argument) => run.signal(signal, argument)));
     await migration.ended();
     expect(await migration.audit()).toEqual([]);
-    const { out } = await droverIn(stand.dataDir, 'migration', 'explain', migration.name);
+    const { out } = await droverIn(environment.dataDir, 'migration', 'explain', migration.name);
     expect(out).toContain(`Safely back on the source: ${cluster}`);
   });
 
   it('with a damaged ConfigMap shows an error instead of an empty table [M1.7] [M7.2]', async () => {
-    const migration = await stand.migrate(['missing']);
+    const migration = await environment.migrate(['missing']);
     await migration.ended();
-    await stand.global.patch(
+    await environment.global.patch(
       { ...migration.key, ...HUB_KINDS.configMap },
       { data: { clusters: '{' } },
       { kind: 'merge' },
     );
-    const { code, err } = await droverIn(stand.dataDir, 'migration', 'clusters', migration.name);
+    const { code, err } = await droverIn(environment.dataDir, 'migration', 'clusters', migration.name);
     expect(code).not.toBe(0);
     expect(err).toContain('is damaged');
   });

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import { dataPaths } from '../../local/paths.js';
-import { heal, kill } from '../support/parts.js';
+import { restartDeadComponents, kill } from '../support/parts.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
@@ -23,7 +23,7 @@ const ran: Record<'good' | 'cancelled' | 'deleted', DRPlanExecution> = {} as nev
 beforeAll(async () => {
   [stack, recorder] = await Promise.all([openStack('logs'), startRecorder()]);
   await kill('worker');
-  await heal({}, { DROVER_LOG_LEVEL: 'debug' });
+  await restartDeadComponents({}, { DROVER_LOG_LEVEL: 'debug' });
   await Promise.all([
     stack.simplePlan('good', [
       http('again', `${recorder.url}/again?fail=1`, { retryPolicy: { limit: 1, interval: '10ms' } }),
@@ -67,7 +67,7 @@ afterAll(async () => {
 async function linesOf({ metadata: { name } }: DRPlanExecution): Promise<Line[]> {
   const { logs } = dataPaths(servers.dataDir);
   const texts = await Promise.all(
-    ['bridge', 'worker'].map((program) => readFile(join(logs, `${program}.log`), 'utf8')),
+    ['bridge', 'worker'].map((component) => readFile(join(logs, `${component}.log`), 'utf8')),
   );
   return texts
     .flatMap((text) => text.split('\n'))
@@ -91,13 +91,13 @@ describe('the log', () => {
   );
 
   it('records when a run starts, is cancelled and ends, and how each attempt ends', async () => {
-    const said = async (execution: DRPlanExecution): Promise<string[]> =>
+    const messagesOf = async (execution: DRPlanExecution): Promise<string[]> =>
       (await linesOf(execution)).map(({ component, msg }) => `${component}: ${msg}`);
-    expect(await said(ran.good)).toEqual(
+    expect(await messagesOf(ran.good)).toEqual(
       expect.arrayContaining(['bridge: run started', 'bridge: run ended', 'worker: attempt ended']),
     );
-    expect(await said(ran.cancelled)).toContain('bridge: cancel sent');
-    expect(await said(ran.deleted)).toEqual(
+    expect(await messagesOf(ran.cancelled)).toContain('bridge: cancel sent');
+    expect(await messagesOf(ran.deleted)).toEqual(
       expect.arrayContaining(['bridge: cancel sent for a deletion', 'bridge: run ended']),
     );
   });

@@ -7,12 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { ALERTS, DASHBOARDS } from '../../scripts/observability/files.js';
-import { metricsIn } from '../../scripts/observability/metrics-in.js';
-import { metricTable } from '../../scripts/observability/metric-table.js';
+import { ALERTS_FILE, DASHBOARDS } from '../../scripts/observability/files.js';
+import { findSeriesSelectors } from '../../scripts/observability/metrics-in.js';
+import { collectMetrics } from '../../scripts/observability/metric-table.js';
 import { seriesOf } from '../../scripts/observability/metric-row.js';
-import type { ProgramName } from '../../runtime/program-metrics.js';
-import { makeKeys } from '../terraform/support/own-server.js';
+import type { CoreComponentName } from '../../runtime/program-metrics.js';
+import { writeTestKeyring } from '../terraform/support/own-server.js';
 import { startServerProcess, type ServerProcess } from '../terraform/support/server-process.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
@@ -21,15 +21,15 @@ import { http, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
 /** Components of the shared stack. This file starts its own drover-server. */
-type Program = 'bridge' | 'worker';
+type Component = 'bridge' | 'worker';
 
 let stack: Stack;
 let recorder: Recorder;
 let server: ServerProcess;
 let folder: string;
-const pages: Record<ProgramName, string> = { bridge: '', worker: '', server: '' };
+const pages: Record<CoreComponentName, string> = { bridge: '', worker: '', server: '' };
 
-const scrape = async (program: Program): Promise<string> =>
+const scrape = async (program: Component): Promise<string> =>
   (await fetch(servers.endpoints.metrics[program] ?? '')).text();
 const valueOf = (page: string, series: string): number =>
   Number(
@@ -44,7 +44,7 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-metrics-'));
   server = await startServerProcess({
     DROVER_STORE_DIR: join(folder, 'store'),
-    DROVER_STORE_KEYS: await makeKeys(folder),
+    DROVER_STORE_KEYS: await writeTestKeyring(folder),
     DROVER_HEALTH_PORT: '0',
   });
   const before = await scrape('bridge');
@@ -80,7 +80,7 @@ function namesOn(page: string): Set<string> {
 
 describe('exported metrics [S5.54]', () => {
   it('include every metric that the manual lists for each component', () => {
-    const { own, sdk, process } = metricTable();
+    const { own, sdk, process } = collectMetrics();
     const missing = [...own, ...sdk, ...process].flatMap((row) =>
       row.programs
         .filter(
@@ -91,29 +91,33 @@ describe('exported metrics [S5.54]', () => {
     );
     expect(missing).toEqual([]);
     const known = new Set(own.map(({ name }) => name));
-    const untold = [
+    const undocumented = [
       ...Object.values(pages)
         .join('\n')
         .matchAll(/^# TYPE (drover_\S+)/gm),
     ]
       .map(([, name = '']) => name)
       .filter((name) => !known.has(name));
-    expect(untold).toEqual([]);
+    expect(undocumented).toEqual([]);
   });
 
   it('include every metric that the dashboards and alerts query', async () => {
-    const { groups } = parse(await readFile(ALERTS, 'utf8')) as { groups: { rules: { expr: string }[] }[] };
+    const { groups } = parse(await readFile(ALERTS_FILE, 'utf8')) as {
+      groups: { rules: { expr: string }[] }[];
+    };
     const expressions = [
       ...groups.flatMap(({ rules }) => rules.map(({ expr }) => expr)),
       ...DASHBOARDS.flatMap(({ rows }) =>
         rows.flatMap(({ panels }) => panels.flatMap(({ queries }) => queries.map(({ expr }) => expr))),
       ),
     ];
-    const there = new Set(Object.values(pages).flatMap((page) => [...namesOn(page)]));
-    const rare = new Set(metricTable().sdk.flatMap((row) => (row.isRare === true ? seriesOf(row) : [])));
-    const read = new Set(expressions.flatMap((expr) => metricsIn(expr).map(({ series }) => series)));
+    const exported = new Set(Object.values(pages).flatMap((page) => [...namesOn(page)]));
+    const rare = new Set(collectMetrics().sdk.flatMap((row) => (row.isRare === true ? seriesOf(row) : [])));
+    const read = new Set(
+      expressions.flatMap((expr) => findSeriesSelectors(expr).map(({ series }) => series)),
+    );
     expect(read.size).toBeGreaterThan(40);
-    expect([...read].filter((name) => !there.has(name) && !rare.has(name))).toEqual([]);
+    expect([...read].filter((name) => !exported.has(name) && !rare.has(name))).toEqual([]);
   });
 
   it('reflect the runs without exposing object names', () => {

@@ -11,7 +11,7 @@ import { freePort } from '../../runtime/free-port.js';
 import { stageWorkflowId } from '../../workflows/plan/contract.js';
 import { startCollector } from '../support/collector.js';
 import type { CollectedSpan, Collector } from '../support/collector.js';
-import { heal, kill } from '../support/parts.js';
+import { restartDeadComponents, kill } from '../support/parts.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
@@ -36,15 +36,15 @@ beforeAll(async () => {
     freePort(),
     freePort(),
   ]);
-  const env = (program: 'bridge' | 'worker'): Record<string, string> => ({
+  const env = (component: 'bridge' | 'worker'): Record<string, string> => ({
     OTEL_EXPORTER_OTLP_ENDPOINT: collector.url,
     OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json',
     OTEL_BSP_SCHEDULE_DELAY: '100',
     DROVER_METRICS_EXEMPLARS: 'true',
-    DROVER_PROFILE_PORT: String(ports[program]),
+    DROVER_PROFILE_PORT: String(ports[component]),
   });
   await kill('bridge', 'worker');
-  await heal(env('bridge'), env('worker'));
+  await restartDeadComponents(env('bridge'), env('worker'));
   await stack.simplePlan('traced', [
     {
       name: 'call',
@@ -69,7 +69,7 @@ const traceId = (): string =>
 const spansOfRun = (): CollectedSpan[] => collector.spans.filter((span) => span.traceId === traceId());
 const named = (name: string): CollectedSpan[] => spansOfRun().filter((span) => span.name === name);
 /** Waits for the last span, which belongs to the run itself and ends with it. */
-const whole = (): Promise<CollectedSpan[]> =>
+const waitForTrace = (): Promise<CollectedSpan[]> =>
   poll(
     () => Promise.resolve(spansOfRun()),
     () => named('RunWorkflow:drPlanExecution').length > 0 && named('RunActivity:finish').length > 0,
@@ -78,14 +78,14 @@ const whole = (): Promise<CollectedSpan[]> =>
 
 describe('a trace of a run', () => {
   it('leads from the admission review through the bridge, workflow and activity to the outgoing request', async () => {
-    const spans = await whole();
+    const spans = await waitForTrace();
     const byId = new Map(spans.map((span) => [span.spanId, span]));
     const request = recorder.requests.find(({ path }) => path.startsWith('/traced'));
     const [, , sentSpan = ''] = String(request?.headers.traceparent).split('-');
-    const way: string[] = [];
+    const ancestry: string[] = [];
     for (let at = byId.get(sentSpan); at !== undefined; at = byId.get(at.parentSpanId ?? ''))
-      way.push(at.name);
-    expect(way).toEqual([
+      ancestry.push(at.name);
+    expect(ancestry).toEqual([
       'POST',
       'RunActivity:http',
       'RunWorkflow:drStage',
@@ -100,7 +100,7 @@ describe('a trace of a run', () => {
   });
 
   it('is a single tree in which every span but the root has a parent', async () => {
-    const spans = await whole();
+    const spans = await waitForTrace();
     const ids = new Set(spans.map(({ spanId }) => spanId));
     expect(spans.filter(({ parentSpanId = '' }) => !ids.has(parentSpanId)).map(({ name }) => name)).toEqual([
       'admission stamp',
@@ -118,7 +118,7 @@ describe('a trace of a run', () => {
   });
 
   it('identifies its objects but contains no payloads [SEC18]', async () => {
-    await whole();
+    await waitForTrace();
     const own = `${stack.namespace}/${execution.metadata.name}`;
     const [call, fails] = named('RunActivity:http');
     expect(call?.attributes).toMatchObject({
@@ -210,8 +210,8 @@ describe('metrics with exemplars', () => {
 });
 
 describe('profiles', () => {
-  const ask = (program: 'bridge' | 'worker', path: string, token?: string): Promise<Response> =>
-    fetch(`http://127.0.0.1:${ports[program]}${path}`, {
+  const getProfile = (component: 'bridge' | 'worker', path: string, token?: string): Promise<Response> =>
+    fetch(`http://127.0.0.1:${ports[component]}${path}`, {
       headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
     });
 
@@ -221,13 +221,13 @@ describe('profiles', () => {
       '/drover/profiles/cpu',
       '/drover/profiles/heap',
     ]);
-    const list = await (await ask('worker', '/drover/profiles', token)).text();
+    const list = await (await getProfile('worker', '/drover/profiles', token)).text();
     expect(list).toMatch(/threads: main, thread-\d+/);
     const thread = /thread-\d+/.exec(list)?.[0] ?? '';
     const [bridge, workflows, heap] = await Promise.all([
-      ask('bridge', '/drover/profiles/cpu?seconds=1', token),
-      ask('worker', `/drover/profiles/cpu?seconds=1&thread=${thread}`, token),
-      ask('worker', '/drover/profiles/heap?seconds=1', token),
+      getProfile('bridge', '/drover/profiles/cpu?seconds=1', token),
+      getProfile('worker', `/drover/profiles/cpu?seconds=1&thread=${thread}`, token),
+      getProfile('worker', '/drover/profiles/heap?seconds=1', token),
     ]);
     // Only one profile can be taken at a time.
     expect([workflows.status, heap.status].sort()).toEqual([200, 409]);
@@ -238,9 +238,9 @@ describe('profiles', () => {
       nodes: expect.any(Array) as unknown,
       samples: expect.any(Array) as unknown,
     });
-    const again = await ask('worker', '/drover/profiles/heap?seconds=1', token);
+    const again = await getProfile('worker', '/drover/profiles/heap?seconds=1', token);
     expect(await again.json()).toMatchObject({ head: { callFrame: expect.any(Object) as unknown } });
-    const snapshot = await ask('bridge', '/drover/profiles/heapsnapshot', token);
+    const snapshot = await getProfile('bridge', '/drover/profiles/heapsnapshot', token);
     expect(snapshot.status).toBe(403);
     expect(await snapshot.text()).toBe(
       `"system:serviceaccount:${stack.namespace}:${name}" is not allowed to get the non-resource URL /drover/profiles/heapsnapshot\n`,
@@ -248,25 +248,25 @@ describe('profiles', () => {
   });
 
   it('are denied to unauthenticated callers and for invalid parameters [SEC18]', async () => {
-    const [nobody, unknown] = await Promise.all([
-      ask('worker', '/drover/profiles/cpu'),
-      ask('worker', '/drover/profiles/cpu', 'made-up'),
+    const [anonymous, unknown] = await Promise.all([
+      getProfile('worker', '/drover/profiles/cpu'),
+      getProfile('worker', '/drover/profiles/cpu', 'made-up'),
     ]);
-    expect([nobody.status, unknown.status]).toEqual([401, 401]);
+    expect([anonymous.status, unknown.status]).toEqual([401, 401]);
     const { token } = await clusterToken(stack, ['/drover/profiles/*']);
-    const odd = await ask('worker', '/drover/profiles/cpu?seconds=soon', token);
+    const odd = await getProfile('worker', '/drover/profiles/cpu?seconds=soon', token);
     expect([odd.status, await odd.text()]).toEqual([
       400,
       'seconds="soon": expected an integer from 1 to 300\n',
     ]);
-    expect(await (await ask('worker', '/drover/profiles/cpu?seconds=1&thread=x', token)).text()).toMatch(
-      /^thread="x": expected one of main, thread-/,
-    );
+    expect(
+      await (await getProfile('worker', '/drover/profiles/cpu?seconds=1&thread=x', token)).text(),
+    ).toMatch(/^thread="x": expected one of main, thread-/);
   });
 
   it('include a full heap snapshot for callers trusted to read Secrets', async () => {
     const { token } = await clusterToken(stack, ['/drover/profiles/heapsnapshot']);
-    const snapshot = await ask('bridge', '/drover/profiles/heapsnapshot', token);
+    const snapshot = await getProfile('bridge', '/drover/profiles/heapsnapshot', token);
     // Read only the first chunk, because the snapshot is several hundred megabytes.
     const reader = snapshot.body?.getReader();
     const head = Buffer.from((await reader?.read())?.value ?? []).toString();

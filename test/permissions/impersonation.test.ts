@@ -15,7 +15,7 @@ import type { Action } from '../../api/plan/types.js';
 import { createEndpointClient } from '../../kube/client.js';
 import type { KubeClient } from '../../kube/client.js';
 import { loadKubeConfig } from '../../kube/config.js';
-import { endpointOf } from '../../kube/kubeconfig-client.js';
+import { createKubeconfigEndpoint } from '../../kube/kubeconfig-client.js';
 import type { ActionOutcome, ActionTask } from '../../workflows/plan/contract-tasks.js';
 import { createAccount } from '../support/accounts.js';
 import { startRecorder } from '../support/recorder.js';
@@ -23,13 +23,13 @@ import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { ownSealer, sealTask } from '../support/seals.js';
+import { createRandomKeySealer, sealTask } from '../support/seals.js';
 
 let stack: Stack;
 let recorder: Recorder;
 let proxy: Server;
 let dropping = false;
-let through: KubeClient;
+let proxiedKube: KubeClient;
 beforeAll(async () => {
   [stack, recorder] = await Promise.all([openStack('impersonation'), startRecorder()]);
   const { kube, namespace } = stack;
@@ -45,7 +45,7 @@ beforeAll(async () => {
   });
   proxy = await startProxy();
   const server = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
-  through = createEndpointClient({
+  proxiedKube = createEndpointClient({
     server,
     authenticate: () => Promise.resolve({ headers: {}, dispatcher: undefined }),
   });
@@ -61,7 +61,7 @@ afterAll(async () => {
  * headers.
  */
 async function startProxy(): Promise<Server> {
-  const endpoint = endpointOf(loadKubeConfig({ file: servers.kubeconfig }));
+  const endpoint = createKubeconfigEndpoint(loadKubeConfig({ file: servers.kubeconfig }));
   const forwarded = ({ host: _, connection: __, ...headers }: IncomingHttpHeaders): IncomingHttpHeaders =>
     Object.fromEntries(
       Object.entries(headers).filter(([name]) => !(dropping && name.startsWith('impersonate-'))),
@@ -84,15 +84,15 @@ async function startProxy(): Promise<Server> {
   return server;
 }
 
-async function act(
+async function runAction(
   account: string,
   action: Action,
   options: { controllerIdentity?: boolean } = {},
 ): Promise<ActionOutcome> {
   const { namespace } = stack;
-  const sealer = ownSealer();
+  const sealer = createRandomKeySealer();
   const activities = createActivities({
-    kube: through,
+    kube: proxiedKube,
     sealer,
     egress: createEgressPolicy({ allowLoopback: true }),
     log: pino({ level: 'silent' }),
@@ -152,7 +152,7 @@ const call = (path: string, name: string): Action => ({
 });
 
 it('denies everything to an account without permissions [SEC2]', async () => {
-  expect(await act('powerless', create('made'))).toMatchObject({
+  expect(await runAction('powerless', create('made'))).toMatchObject({
     phase: 'Failed',
     reason: 'Forbidden',
     message: expect.stringContaining(`system:serviceaccount:${stack.namespace}:powerless`),
@@ -163,7 +163,7 @@ it('denies everything to an account without permissions [SEC2]', async () => {
 it('does nothing if a proxy drops the impersonation headers [SEC1]', async () => {
   dropping = true;
   try {
-    expect(await act('powerless', create('lost'))).toMatchObject({
+    expect(await runAction('powerless', create('lost'))).toMatchObject({
       phase: 'Failed',
       reason: 'ImpersonationLost',
       effect: 'None',
@@ -177,16 +177,19 @@ it('does nothing if a proxy drops the impersonation headers [SEC1]', async () =>
 it.each(['', ' ', 'a b', 'default:default'])(
   'does nothing for an account named %j, even if the controller identity is enabled [SEC1]',
   async (account) => {
-    const outcome = await act(account, create('odd'), { controllerIdentity: true });
+    const outcome = await runAction(account, create('odd'), { controllerIdentity: true });
     expect(outcome).toMatchObject({ phase: 'Failed', reason: 'NoServiceAccount', effect: 'None' });
     expect(await read('odd')).toBeUndefined();
   },
 );
 
 it("reads an action's Secrets as the service account [SEC2]", async () => {
-  const refused = await act('powerless', call('refused', 'credentials'));
+  const refused = await runAction('powerless', call('refused', 'credentials'));
   expect(refused).toMatchObject({ phase: 'Failed', reason: 'Forbidden', effect: 'None' });
   expect(recorder.of('/refused')).toHaveLength(0);
-  expect(await act('reader', call('read', 'credentials'))).toMatchObject({ phase: 'Succeeded' });
-  expect(await act('reader', call('other', 'other'))).toMatchObject({ phase: 'Failed', reason: 'Forbidden' });
+  expect(await runAction('reader', call('read', 'credentials'))).toMatchObject({ phase: 'Succeeded' });
+  expect(await runAction('reader', call('other', 'other'))).toMatchObject({
+    phase: 'Failed',
+    reason: 'Forbidden',
+  });
 });

@@ -5,7 +5,7 @@ import { API_VERSION } from '../../api/core/group.js';
 import type { DRPolicySpec } from '../../api/plan/schema/policy.js';
 import type { Action, Parameter } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import { ask } from '../admission/asking.js';
+import { submitObject } from '../admission/asking.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { actionAt, condition, http, openStack, poll, unique } from '../support/stack.js';
@@ -270,9 +270,11 @@ describe('at admission, a policy', () => {
   const onConfigMaps: DRPolicySpec['kinds'] = [{ apiGroups: [''], kinds: ['ConfigMap'] }];
 
   it('is rejected with the field path if a rule allows nothing', async () => {
-    const asked = await ask('', 'DRPolicy', unique('policy'), { kinds: [{ apiGroups: [], kinds: ['Pod'] }] });
-    expect(asked.status).toBe(422);
-    expect(asked.message).toContain('spec.kinds[0].apiGroups');
+    const response = await submitObject('', 'DRPolicy', unique('policy'), {
+      kinds: [{ apiGroups: [], kinds: ['Pod'] }],
+    });
+    expect(response.status).toBe(422);
+    expect(response.message).toContain('spec.kinds[0].apiGroups');
   });
 
   it('gets a warning that names a plan only if it makes that plan Invalid', async () => {
@@ -281,14 +283,20 @@ describe('at admission, a policy', () => {
       `makes DRPlan "${stack.namespace}/${plan.metadata.name}" Invalid`,
     ) as unknown;
     const apply = (kinds: DRPolicySpec['kinds']) =>
-      ask('', 'DRPolicy', unique('policy'), { namespaces: [stack.namespace], kinds }, { dryRun: true });
+      submitObject(
+        '',
+        'DRPolicy',
+        unique('policy'),
+        { namespaces: [stack.namespace], kinds },
+        { dryRun: true },
+      );
     // The bridge's cache may see the plan slightly later than this test does.
-    const said = await poll(
+    const response = await poll(
       () => apply([{ apiGroups: ['apps'], kinds: ['Deployment'] }]),
       ({ warnings }) => warnings.length > 0,
     );
-    expect(said.status).toBe(201);
-    expect(said.warnings).toContainEqual(named);
+    expect(response.status).toBe(201);
+    expect(response.warnings).toContainEqual(named);
     const harmless = await apply(onConfigMaps);
     expect(harmless.status).toBe(201);
     expect(harmless.warnings).not.toContainEqual(named);

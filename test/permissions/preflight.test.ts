@@ -38,12 +38,12 @@ afterAll(async () => {
   await stack.close();
 });
 
-interface Ran {
+interface CommandOutput {
   code: number;
   out: string;
   err: string;
 }
-const drover = (...args: string[]): Promise<Ran> =>
+const drover = (...args: string[]): Promise<CommandOutput> =>
   new Promise((resolve) => {
     execFile(
       process.execPath,
@@ -77,7 +77,7 @@ const job = (image: unknown): Action => ({
 });
 
 /** Lists the objects in the namespace with their UIDs and resource versions. */
-async function everything(): Promise<string[]> {
+async function listObjectVersions(): Promise<string[]> {
   const kinds = [
     ['v1', 'ConfigMap'],
     ['v1', 'Secret'],
@@ -139,7 +139,7 @@ it('predicts the outcome of every action and changes nothing [S3.48] [S3.59]', a
     },
     plan: { serviceAccountName: 'acts' },
   });
-  const before = await everything();
+  const before = await listObjectVersions();
   const { code, out } = await drover('preflight', 'all', '-o', 'json');
   const report = JSON.parse(out) as { identity: string; actions: ActionPreflight[]; problems: number };
   expect(report.identity).toBe(`system:serviceaccount:${stack.namespace}:acts`);
@@ -175,7 +175,7 @@ it('predicts the outcome of every action and changes nothing [S3.48] [S3.59]', a
   });
   expect(report.problems).toBe(6);
   expect(code).toBe(1);
-  expect(await everything()).toEqual(before);
+  expect(await listObjectVersions()).toEqual(before);
 });
 
 it('renders the manifests with secrets redacted, for files that are not applied yet [S3.59]', async () => {
@@ -208,11 +208,11 @@ it('renders the manifests with secrets redacted, for files that are not applied 
 });
 
 it('stops run --preflight before anything is created [S3.59]', async () => {
-  const before = await everything();
+  const before = await listObjectVersions();
   const { code, err } = await drover('run', 'all', '-p', 'given=1', '--preflight', '--yes');
   expect(err).toContain('failed the preflight check; nothing was started');
   expect(code).toBe(1);
-  expect(await everything()).toEqual(before);
+  expect(await listObjectVersions()).toEqual(before);
 });
 
 it('reports a missing service account', async () => {

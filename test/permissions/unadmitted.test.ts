@@ -65,13 +65,13 @@ it('ignores both a forged approval record and a plain approve annotation, and em
     [ANNOTATIONS.approve]: 'true',
   });
   const uid = execution.metadata.uid ?? '';
-  interface Told extends KubeObject {
+  interface KubeEvent extends KubeObject {
     reason?: string;
     note?: string;
   }
   const [event] = await poll(
     async () => {
-      const { items } = await stack.kube.list<Told>(
+      const { items } = await stack.kube.list<KubeEvent>(
         { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
         { namespace: stack.namespace, fieldSelector: `regarding.uid=${uid}` },
       );

@@ -11,15 +11,15 @@ import type { Action, DRPlanExecution, DRPlanExecutionSpec } from '../../api/pla
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 import { createAccount, grant } from '../support/accounts.js';
-import type { Rule } from '../support/accounts.js';
+import type { RbacRule } from '../support/accounts.js';
 import { actionAt, openStack, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
 const { approve, approvals, authorizedAs, cancel, cancelRequestedBy, requestedBy, requester } = ANNOTATIONS;
 const DR = [GROUP];
-const WRITE: Rule = { apiGroups: DR, resources: ['drplanexecutions'], verbs: ['get', 'create', 'patch'] };
-const onPlans = (...verbs: string[]): Rule => ({ apiGroups: DR, resources: ['drplans'], verbs });
-const USE: Rule = {
+const WRITE: RbacRule = { apiGroups: DR, resources: ['drplanexecutions'], verbs: ['get', 'create', 'patch'] };
+const onPlans = (...verbs: string[]): RbacRule => ({ apiGroups: DR, resources: ['drplans'], verbs });
+const USE: RbacRule = {
   apiGroups: [''],
   resources: ['serviceaccounts'],
   resourceNames: ['acts'],
@@ -40,7 +40,7 @@ beforeAll(async () => {
   }
   await createAccount(kube, { namespace, name: 'acts' }, []);
   await createAccount(kube, { namespace, name: 'mighty' }, []);
-  const users: Record<string, Rule[]> = {
+  const users: Record<string, RbacRule[]> = {
     runner: [WRITE, onPlans('execute', 'revert'), USE],
     writer: [WRITE, USE],
     stranger: [WRITE, onPlans('execute', 'revert', 'cancel', 'approve', 'drill')],

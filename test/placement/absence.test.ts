@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { dataPaths } from '../../local/paths.js';
-import { Application } from './support/application.js';
-import { startStand } from './support/stand.js';
+import { TestApplication } from './support/application.js';
+import { startPlacementTestEnv } from './support/stand.js';
 
 const DAY_MS = 86_400;
 
@@ -13,33 +13,31 @@ it(
   'needs few polls, keeps histories short and logs no error while the old primary is down for a day (Ramen 175) [P6.1] [P11.1]',
   { tags: ['nightly'], timeout: 600_000 },
   async () => {
-    const stand = await startStand({ bridge: { DROVER_PLACEMENT_MINUTE: '60ms' } });
-    onTestFinished(() => stand.close());
-    const app = await new Application(stand, 'day').deploy();
-    await stand.east.kill();
+    const env = await startPlacementTestEnv({ bridge: { DROVER_PLACEMENT_MINUTE: '60ms' } });
+    onTestFinished(() => env.close());
+    const app = await new TestApplication(env, 'day').deploy();
+    await env.east.kill();
     await app.failOver('west');
-    await app.says('Progressing', 'WaitingForOldHome');
+    await app.waitForCondition('Progressing', 'WaitingForOldHome');
     await sleep(DAY_MS);
     expect(app.trace().slice(-2)).toEqual(['FailedOver UpdatedPlacement TF', 'FailedOver Cleaning Up TF']);
-    await stand.heal();
-    const back = Date.now();
+    await env.restartKilled();
+    const returnedAt = Date.now();
     await app.until(({ status }) => status?.progression === 'Completed');
-    process.stdout.write(`Completed ${Date.now() - back} ms after the old primary returned\n`);
-    await app.restsOn('west');
+    process.stdout.write(`Completed ${Date.now() - returnedAt} ms after the old primary returned\n`);
+    await app.waitUntilIdleOn('west');
 
     const { workflowId } = await app.workflow();
     const histories = [];
-    for await (const { runId } of stand.temporal.workflow.list({ query: `WorkflowId = '${workflowId}'` }))
-      histories.push(
-        (await stand.temporal.workflow.getHandle(workflowId, runId).fetchHistory()).events ?? [],
-      );
+    for await (const { runId } of env.temporal.workflow.list({ query: `WorkflowId = '${workflowId}'` }))
+      histories.push((await env.temporal.workflow.getHandle(workflowId, runId).fetchHistory()).events ?? []);
     const polls = histories.flat().filter((event) => event.timerFiredEventAttributes).length;
     expect(polls).toBeGreaterThan(10);
     expect(polls).toBeLessThanOrEqual(300);
     expect(Math.max(...histories.map(({ length }) => length))).toBeLessThanOrEqual(2500);
-    for (const program of ['bridge', 'worker'])
+    for (const component of ['bridge', 'worker'])
       expect(
-        (await readFile(join(dataPaths(stand.dataDir).logs, `${program}.log`), 'utf8')).match(
+        (await readFile(join(dataPaths(env.dataDir).logs, `${component}.log`), 'utf8')).match(
           /^.*"level":[56]0.*$/gm,
         ),
       ).toBeNull();

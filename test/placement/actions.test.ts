@@ -5,20 +5,20 @@ import { isTerminalExecution } from '../../api/core/phase.js';
 import type { Action, ActionStatus, DRPlanExecution } from '../../api/plan/types.js';
 import { droverIn } from '../support/drover.js';
 import { poll } from '../support/poll.js';
-import { Application } from './support/application.js';
-import { startStand, type Stand } from './support/stand.js';
+import { TestApplication } from './support/application.js';
+import { startPlacementTestEnv, type PlacementTestEnv } from './support/stand.js';
 
-let stand: Stand;
+let env: PlacementTestEnv;
 beforeAll(async () => {
-  stand = await startStand();
+  env = await startPlacementTestEnv();
 });
-afterEach(() => stand.reset());
-afterAll(() => stand.close());
+afterEach(() => env.reset());
+afterAll(() => env.close());
 
 const NIGHTLY = { tags: ['nightly'], timeout: 600_000 };
 const HOUR_MS = 3_600_000;
 
-const move = (type: string, { namespace }: Application, more: Partial<Action> = {}): Action => ({
+const move = (type: string, { namespace }: TestApplication, more: Partial<Action> = {}): Action => ({
   name: namespace,
   type,
   placement: { name: 'app', namespace, cluster: 'west' },
@@ -26,11 +26,11 @@ const move = (type: string, { namespace }: Application, more: Partial<Action> = 
 });
 
 /** Creates a plan with one stage per list of actions. Its service account can only move these applications. */
-async function openPlan(apps: Application[], ...stages: Action[][]) {
+async function createPlan(apps: TestApplication[], ...stages: Action[][]) {
   const namespace = apps[0]?.namespace ?? '';
   const create = (kind: string, name: string, spec: object) =>
-    stand.hub.create({ apiVersion: API_VERSION, kind, metadata: { namespace, name }, spec });
-  await stand.hub.create({
+    env.hub.create({ apiVersion: API_VERSION, kind, metadata: { namespace, name }, spec });
+  await env.hub.create({
     apiVersion: 'v1',
     kind: 'ServiceAccount',
     metadata: { namespace, name: 'mover' },
@@ -48,7 +48,7 @@ async function openPlan(apps: Application[], ...stages: Action[][]) {
   });
   await poll(
     () =>
-      stand.hub.get<{ status?: { phase?: string } }>({
+      env.hub.get<{ status?: { phase?: string } }>({
         apiVersion: API_VERSION,
         kind: 'DRPlan',
         namespace,
@@ -56,10 +56,10 @@ async function openPlan(apps: Application[], ...stages: Action[][]) {
       }),
     (plan) => plan?.status?.phase === 'Ready',
   );
-  const cli = (...args: string[]) => droverIn(stand.dataDir, ...args, '-n', namespace);
+  const cli = (...args: string[]) => droverIn(env.dataDir, ...args, '-n', namespace);
   const ended = async (name: string): Promise<ActionStatus[]> => {
     const read = () =>
-      stand.hub.get<DRPlanExecution>({ apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name });
+      env.hub.get<DRPlanExecution>({ apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name });
     const found = await poll(read, (execution) => isTerminalExecution(execution?.status?.phase), 300_000);
     return (found?.status?.stageStatuses ?? [])
       .flatMap((stage) => stage.workflowExecutions ?? [])
@@ -82,12 +82,12 @@ it(
   NIGHTLY,
   async () => {
     const apps = await Promise.all([
-      new Application(stand, 'db').deploy(),
-      new Application(stand, 'shop').deploy({ storageClass: 'regional-mode' }),
-      new Application(stand, 'mail').deploy(),
+      new TestApplication(env, 'db').deploy(),
+      new TestApplication(env, 'shop').deploy({ storageClass: 'regional-mode' }),
+      new TestApplication(env, 'mail').deploy(),
     ]);
     const [db, shop, mail] = apps;
-    const plan = await openPlan(
+    const plan = await createPlan(
       apps,
       [move('Failover', db)],
       [move('Failover', shop), move('Failover', mail)],
@@ -96,12 +96,12 @@ it(
       code: 0,
       out: expect.stringContaining('would accept Failover to west'),
     });
-    await stand.west.knobs({ modeNever: true });
-    for (const app of apps) await app.keepsOnly('west');
+    await env.west.updateSettings({ modeNever: true });
+    for (const app of apps) await app.allowLossOfLinesNotOn('west');
     await plan.run();
-    await shop.waitsAt('F3');
-    await stand.kill('worker');
-    await stand.reset();
+    await shop.waitUntilWaitingAt('F3');
+    await env.kill('worker');
+    await env.reset();
     const placement = {
       from: 'east',
       to: 'west',
@@ -112,10 +112,10 @@ it(
     expect(await plan.ended('run')).toMatchObject(
       apps.map(() => ({ phase: 'Succeeded', outputs: { placement } })),
     );
-    for (const app of apps) expect((await app.restsOn('west')).metadata.generation).toBe(2);
+    for (const app of apps) expect((await app.waitUntilIdleOn('west')).metadata.generation).toBe(2);
     expect(await plan.revert()).toMatchObject(apps.map(() => ({ phase: 'Succeeded' })));
     for (const app of apps)
-      expect(await app.restsOn('east')).toMatchObject({
+      expect(await app.waitUntilIdleOn('east')).toMatchObject({
         metadata: { generation: 3 },
         status: { phase: 'Relocated' },
       });
@@ -128,11 +128,11 @@ it(
   NIGHTLY,
   async () => {
     const [tested, left] = await Promise.all([
-      new Application(stand, 'tested').deploy(),
-      new Application(stand, 'left').deploy(),
+      new TestApplication(env, 'tested').deploy(),
+      new TestApplication(env, 'left').deploy(),
     ]);
-    const plan = await openPlan([tested, left], [move('Failover', tested), move('Relocate', left)]);
-    await tested.keepsOnly('east');
+    const plan = await createPlan([tested, left], [move('Failover', tested), move('Relocate', left)]);
+    await tested.allowLossOfLinesNotOn('east');
     await plan.run({ runMode: 'Drill' });
     expect(await plan.ended('run')).toMatchObject([
       { phase: 'Succeeded' },
@@ -140,7 +140,7 @@ it(
     ]);
     expect((await tested.get())?.status?.progression).toBe('TestingFailover');
     await plan.revert();
-    expect((await tested.restsOn('east')).status?.phase).toBe('Deployed');
+    expect((await tested.waitUntilIdleOn('east')).status?.phase).toBe('Deployed');
     expect((await left.get())?.metadata.generation).toBe(1);
     await Promise.all([tested.remove(), left.remove()]);
   },
@@ -150,18 +150,18 @@ it(
   'stops watching on cancel without stopping the move, and reverts only when the peer is ready [P15.3]',
   NIGHTLY,
   async () => {
-    const app = await new Application(stand, 'cancel').deploy();
-    const plan = await openPlan([app], [move('Relocate', app, { timeout: '60s' })]);
-    await stand.west.knobs({ restoreDelay: HOUR_MS });
+    const app = await new TestApplication(env, 'cancel').deploy();
+    const plan = await createPlan([app], [move('Relocate', app, { timeout: '60s' })]);
+    await env.west.updateSettings({ restoreDelay: HOUR_MS });
     await plan.run();
-    await app.waitsAt('R6');
+    await app.waitUntilWaitingAt('R6');
     await plan.cli('cancel', 'run', '--yes');
     expect(await plan.ended('run')).toMatchObject([{ reason: 'Cancelled', effect: 'Done' }]);
     expect(await plan.revert('early')).toMatchObject([{ phase: 'Failed', reason: 'PeerNotReady' }]);
-    await stand.west.knobs({ restoreDelay: 0 });
-    await app.restsOn('west');
+    await env.west.updateSettings({ restoreDelay: 0 });
+    await app.waitUntilIdleOn('west');
     expect(await plan.revert()).toMatchObject([{ phase: 'Succeeded' }]);
-    await app.restsOn('east');
+    await app.waitUntilIdleOn('east');
     await app.remove();
   },
 );

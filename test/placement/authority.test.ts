@@ -1,33 +1,33 @@
 /** Write authorization on a hub: isolation between tenants, and stale activity attempts. */
 import { pino } from 'pino';
 import { afterAll, beforeAll, describe, it } from 'vitest';
-import { writeDecision } from '../../activities/placement/decision.js';
-import { openHub } from '../../activities/placement/hub.js';
-import { readScene } from '../../activities/placement/scene.js';
-import { writeVrg } from '../../activities/placement/works.js';
-import { conditionOf } from '../../api/placement/control.js';
+import { writePlacementDecision } from '../../activities/placement/decision.js';
+import { createPlacementHubClient } from '../../activities/placement/hub.js';
+import { readDrpcContext } from '../../activities/placement/scene.js';
+import { writeVrgWork } from '../../activities/placement/works.js';
+import { findRamenCondition } from '../../api/placement/control.js';
 import { DRPC, RAMEN_ANNOTATIONS, RAMEN_LABELS } from '../../api/placement/names.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import { applyObject } from '../../local/apply.js';
-import { KINDS } from '../../local/placement/kinds.js';
+import { SIM_KINDS } from '../../local/placement/kinds.js';
 import { sampleProtection } from '../../local/placement/sample.js';
 import { poll } from '../support/poll.js';
-import { Application } from './support/application.js';
-import { startStand, type Stand } from './support/stand.js';
+import { TestApplication } from './support/application.js';
+import { startPlacementTestEnv, type PlacementTestEnv } from './support/stand.js';
 
-const SET = { apiVersion: 'argoproj.io/v1alpha1', kind: 'ApplicationSet' };
+const APPLICATION_SET = { apiVersion: 'argoproj.io/v1alpha1', kind: 'ApplicationSet' };
 
-let stand: Stand;
+let env: PlacementTestEnv;
 beforeAll(async () => {
-  stand = await startStand();
-  await stand.hub.create({
+  env = await startPlacementTestEnv();
+  await env.hub.create({
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
     metadata: { name: 'applicationsets.argoproj.io' },
     spec: {
       group: 'argoproj.io',
       scope: 'Namespaced',
-      names: { kind: SET.kind, plural: 'applicationsets' },
+      names: { kind: APPLICATION_SET.kind, plural: 'applicationsets' },
       versions: [
         {
           name: 'v1alpha1',
@@ -38,17 +38,18 @@ beforeAll(async () => {
       ],
     },
   });
-  await poll(() => stand.hub.list(SET).then(Boolean, () => false), Boolean);
+  await poll(() => env.hub.list(APPLICATION_SET).then(Boolean, () => false), Boolean);
 });
-afterAll(() => stand.close());
+afterAll(() => env.close());
 
-const makeNamespace = (name: string) => applyObject(stand.hub, { ...KINDS.namespace, metadata: { name } });
+const createNamespace = (name: string) =>
+  applyObject(env.hub, { ...SIM_KINDS.namespace, metadata: { name } });
 
 async function deployTo(destination: string, metadata: { namespace: string; name: string }): Promise<void> {
-  await makeNamespace(metadata.namespace);
+  await createNamespace(metadata.namespace);
   const labelSelector = { matchLabels: { [RAMEN_LABELS.placement]: metadata.name } };
-  await stand.hub.create({
-    ...SET,
+  await env.hub.create({
+    ...APPLICATION_SET,
     metadata,
     spec: {
       generators: [{ clusterDecisionResource: { labelSelector } }],
@@ -60,10 +61,10 @@ async function deployTo(destination: string, metadata: { namespace: string; name
 /** @returns a function that waits until the Available condition has a given reason, and returns its message */
 async function protect(metadata: { namespace: string; name: string; annotations?: object }, spec?: object) {
   const { namespace, name } = metadata;
-  await makeNamespace(namespace);
-  for (const object of sampleProtection(metadata, spec)) await stand.hub.create(object);
+  await createNamespace(namespace);
+  for (const object of sampleProtection(metadata, spec)) await env.hub.create(object);
   const read = async () =>
-    conditionOf(await stand.hub.get<DRPlacementControl>({ ...DRPC, namespace, name }), 'Available');
+    findRamenCondition(await env.hub.get<DRPlacementControl>({ ...DRPC, namespace, name }), 'Available');
   return async (reason: string) => (await poll(read, (available) => available?.reason === reason))?.message;
 }
 
@@ -72,11 +73,11 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
     expect,
     signal,
   }) => {
-    const app = await new Application(stand, 'late').deploy();
+    const app = await new TestApplication(env, 'late').deploy();
     const unused = () => Promise.reject(new Error('not used'));
-    const hub = openHub(
+    const hub = createPlacementHubClient(
       {
-        kube: stand.hub,
+        kube: env.hub,
         controllerIdentity: true,
         ramenNamespace: 'ramen-system',
         gitopsNamespaces: [],
@@ -97,24 +98,26 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
       runFinalSync: false,
       dryRun: false,
     } as const;
-    const scene = await readScene(hub, place, {});
+    const scene = await readDrpcContext(hub, place, {});
     const drpc = scene.drpc && { ...scene.drpc, metadata: { ...scene.drpc.metadata, uid: 'another' } };
-    expect(await writeVrg(hub, { ...scene, drpc }, { cluster: 'west', want, token: '9.9.9' })).toMatchObject({
+    expect(
+      await writeVrgWork(hub, { ...scene, drpc }, { cluster: 'west', want, token: '9.9.9' }),
+    ).toMatchObject({
       kind: 'OtherOwner',
     });
     expect([
-      await writeVrg(hub, scene, { cluster: 'west', want, token }),
-      await writeDecision(hub, place, { wanted: { current: 'west', retained: [] }, token }),
+      await writeVrgWork(hub, scene, { cluster: 'west', want, token }),
+      await writePlacementDecision(hub, place, { wanted: { current: 'west', retained: [] }, token }),
     ]).toMatchObject([{ kind: 'Superseded' }, { kind: 'Superseded' }]);
-    await app.restsOn('east');
+    await app.waitUntilIdleOn('east');
   });
 
   it("a tenant's ApplicationSet grants no access to another namespace [P1.6]", async ({ expect }) => {
     await deployTo('victim', { namespace: 'tenant', name: 'grab' });
-    const says = await protect({ namespace: 'tenant', name: 'grab' });
-    expect(await says('ValidationFailed')).toContain('--gitops-namespaces');
+    const waitForAvailableReason = await protect({ namespace: 'tenant', name: 'grab' });
+    expect(await waitForAvailableReason('ValidationFailed')).toContain('--gitops-namespaces');
     expect(
-      await stand.hub.get({ ...KINDS.work, namespace: 'east', name: 'grab-victim-vrg-mw' }),
+      await env.hub.get({ ...SIM_KINDS.work, namespace: 'east', name: 'grab-victim-vrg-mw' }),
     ).toBeUndefined();
   });
 
@@ -122,34 +125,37 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
     expect,
   }) => {
     const place = { namespace: 'argocd', name: 'early' };
-    const says = await protect({ ...place, annotations: { [RAMEN_ANNOTATIONS.appNamespace]: 'books' } });
-    expect(await says('ValidationFailed')).toContain('restore its ApplicationSet');
+    const waitForAvailableReason = await protect({
+      ...place,
+      annotations: { [RAMEN_ANNOTATIONS.appNamespace]: 'books' },
+    });
+    expect(await waitForAvailableReason('ValidationFailed')).toContain('restore its ApplicationSet');
     await deployTo('books', place);
-    await says('Deployed');
+    await waitForAvailableReason('Deployed');
     expect(
-      await stand.hub.get({ ...KINDS.work, namespace: 'east', name: 'early-books-vrg-mw' }),
+      await env.hub.get({ ...SIM_KINDS.work, namespace: 'east', name: 'early-books-vrg-mw' }),
     ).toBeDefined();
   });
 
   it("a placement with conflicting object names never touches the other's objects, even on deletion [P2.9]", async ({
     expect,
   }) => {
-    const app = await new Application(stand, 'prod-shop').deploy();
+    const app = await new TestApplication(env, 'prod-shop').deploy();
     const objects = () =>
       Promise.all(
         [app.workKey('east'), app.viewKey('east')].map(async (key) => {
-          const { uid, annotations, deletionTimestamp } = (await stand.hub.get(key))?.metadata ?? {};
+          const { uid, annotations, deletionTimestamp } = (await env.hub.get(key))?.metadata ?? {};
           return { uid, annotations, deletionTimestamp };
         }),
       );
     const before = await objects();
-    const twin = { namespace: app.namespace.replace('prod-', ''), name: 'app-prod' };
-    expect(await (await protect(twin))('ValidationFailed')).toContain(
+    const conflicting = { namespace: app.namespace.replace('prod-', ''), name: 'app-prod' };
+    expect(await (await protect(conflicting))('ValidationFailed')).toContain(
       `"${app.namespace}/app" already owns the ManifestWork`,
     );
-    await stand.hub.delete({ ...DRPC, ...twin });
+    await env.hub.delete({ ...DRPC, ...conflicting });
     await poll(
-      () => stand.hub.get({ ...DRPC, ...twin }),
+      () => env.hub.get({ ...DRPC, ...conflicting }),
       (found) => found === undefined,
     );
     expect(await objects()).toEqual(before);
@@ -160,7 +166,7 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
   }) => {
     await protect({ namespace: 'ramen-ops', name: 'found' }, { protectedNamespaces: ['legacy'] });
     await expect
-      .poll(() => stand.west.kube.get({ ...KINDS.namespace, name: 'legacy' }), { timeout: stand.patienceMs })
+      .poll(() => env.west.kube.get({ ...SIM_KINDS.namespace, name: 'legacy' }), { timeout: env.timeoutMs })
       .toBeDefined();
   });
 });

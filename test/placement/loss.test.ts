@@ -1,58 +1,58 @@
 /** Losing Temporal or the hub, coexisting with Ramen, and unauthorized callers (P1.4, P13, P16). */
 import { cp, rm } from 'node:fs/promises';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
-import { leaseKey } from '../../api/placement/lease.js';
+import { ramenLeaseKey } from '../../api/placement/lease.js';
 import { DRPC } from '../../api/placement/names.js';
 import { dataPaths } from '../../local/paths.js';
-import { KINDS, type Vrg } from '../../local/placement/kinds.js';
-import { SITES } from '../../local/placement/records.js';
+import { SIM_KINDS, type SimVrg } from '../../local/placement/kinds.js';
+import { SIM_CLUSTERS } from '../../local/placement/records.js';
 import type { EntityInput } from '../../workflows/core/contract-entity.js';
 import { taskQueues } from '../../workflows/core/contract.js';
 import { openAttacker } from '../support/attacker.js';
 import { poll } from '../support/poll.js';
-import { Application } from './support/application.js';
-import { startStand, type Stand } from './support/stand.js';
+import { TestApplication } from './support/application.js';
+import { startPlacementTestEnv, type PlacementTestEnv } from './support/stand.js';
 
-let stand: Stand;
+let env: PlacementTestEnv;
 beforeAll(async () => {
-  stand = await startStand({ isDurable: true });
+  env = await startPlacementTestEnv({ isDurable: true });
 });
-afterEach(() => stand.reset());
-afterAll(() => stand.close());
+afterEach(() => env.reset());
+afterAll(() => env.close());
 
 const NIGHTLY = { tags: ['nightly'], timeout: 600_000 };
 const HOUR_MS = 3_600_000;
 
 it('does nothing while Ramen holds its Lease, and then adopts every placement [P1.4]', NIGHTLY, async () => {
-  const old = await new Application(stand, 'old').deploy();
-  const { apiVersion, kind, ...metadata } = leaseKey('ramen-system');
+  const old = await new TestApplication(env, 'old').deploy();
+  const { apiVersion, kind, ...metadata } = ramenLeaseKey('ramen-system');
   const spec = {
     holderIdentity: 'ramen',
     leaseDurationSeconds: 3600,
     renewTime: new Date().toISOString().replace('Z', '000Z'),
   };
-  await stand.hub.create({ apiVersion, kind, metadata, spec });
-  await old.event('OriginalControllerRunning');
+  await env.hub.create({ apiVersion, kind, metadata, spec });
+  await old.waitForEvent('OriginalControllerRunning');
   await old.failOver('west');
-  const fresh = await new Application(stand, 'fresh').create();
-  await fresh.event('OriginalControllerRunning');
+  const fresh = await new TestApplication(env, 'fresh').create();
+  await fresh.waitForEvent('OriginalControllerRunning');
   expect([(await fresh.get())?.metadata.finalizers, (await old.get())?.status?.phase]).toEqual([
     undefined,
     'Deployed',
   ]);
-  await stand.hub.patch(leaseKey('ramen-system'), { spec: { holderIdentity: '' } }, { kind: 'merge' });
-  await Promise.all([old.restsOn('west'), fresh.restsOn('east')]);
-  await old.event('DRPCAdopted');
+  await env.hub.patch(ramenLeaseKey('ramen-system'), { spec: { holderIdentity: '' } }, { kind: 'merge' });
+  await Promise.all([old.waitUntilIdleOn('west'), fresh.waitUntilIdleOn('east')]);
+  await old.waitForEvent('DRPCAdopted');
   await Promise.all([old.remove(), fresh.remove()]);
 });
 
 it('reports a cancellation that arrives before the first workflow task [P9.1]', NIGHTLY, async () => {
-  await stand.kill('worker');
-  const app = await new Application(stand, 'early').create();
+  await env.kill('worker');
+  const app = await new TestApplication(env, 'early').create();
   await (await app.workflow()).cancel();
-  await stand.heal();
-  expect(await app.event('CancelIgnored')).toContain('no plan is running');
-  await app.restsOn('east');
+  await env.restartKilled();
+  expect(await app.waitForEvent('CancelIgnored')).toContain('no plan is running');
+  await app.waitUntilIdleOn('east');
   await app.remove();
 });
 
@@ -60,8 +60,8 @@ it(
   'lets a caller with only Temporal access move nothing, even with seals from a history [P1.8] [P16.1]',
   NIGHTLY,
   async () => {
-    const app = await new Application(stand, 'forged').deploy();
-    const attacker = await openAttacker(stand.temporal, { address: stand.temporalAddress });
+    const app = await new TestApplication(env, 'forged').deploy();
+    const attacker = await openAttacker(env.temporal, { address: env.temporalAddress });
     const workflow = await app.workflow();
     const { entity, desired } = await attacker.inputOf<EntityInput<object>>(workflow.workflowId);
     const queues = taskQueues(entity.cluster);
@@ -108,12 +108,12 @@ it(
       { failure: 'NotSealed' },
     ]);
 
-    await stand.kill('bridge');
+    await env.kill('bridge');
     await app.annotate('abandon', 'east');
-    await stand.heal();
-    await app.event('DRPCResolveRefused', 'its author is unknown');
-    await app.event('DRPCAdopted');
-    await app.restsOn('east');
+    await env.restartKilled();
+    await app.waitForEvent('DRPCResolveRefused', 'its author is unknown');
+    await app.waitForEvent('DRPCAdopted');
+    await app.waitUntilIdleOn('east');
     await app.remove();
   },
 );
@@ -123,30 +123,32 @@ it(
   NIGHTLY,
   async () => {
     const [app, forced] = await Promise.all([
-      new Application(stand, 'temporal').deploy(),
-      new Application(stand, 'forced').deploy(),
+      new TestApplication(env, 'temporal').deploy(),
+      new TestApplication(env, 'forced').deploy(),
     ]);
-    await stand.kill('temporal');
-    await stand.west.knobs({ restoreDelay: HOUR_MS });
+    await env.kill('temporal');
+    await env.west.updateSettings({ restoreDelay: HOUR_MS });
     await app.relocate('west');
-    await app.says('Progressing', 'TemporalUnreachable');
-    await stand.hub.delete(forced.key);
+    await app.waitForCondition('Progressing', 'TemporalUnreachable');
+    await env.hub.delete(forced.key);
     await forced.annotate('force-delete', 'true');
-    await forced.gone();
-    await stand.heal();
-    await app.waitsAt('R6');
+    await forced.waitUntilDeleted();
+    await env.restartKilled();
+    await app.waitUntilWaitingAt('R6');
     await poll(
-      () => stand.hub.get({ ...forced.key, ...KINDS.placement }),
+      () => env.hub.get({ ...forced.key, ...SIM_KINDS.placement }),
       (placement) => placement?.metadata.finalizers === undefined,
     );
 
-    await stand.kill('temporal', 'bridge', 'worker');
+    await env.kill('temporal', 'bridge', 'worker');
     for (const suffix of ['', '-wal', '-shm'])
-      await rm(`${dataPaths(stand.dataDir).temporalDb}${suffix}`, { force: true });
-    await stand.reset();
-    expect(await app.says('Progressing', 'TemporalMismatch')).toContain('placement resolve app adopt');
+      await rm(`${dataPaths(env.dataDir).temporalDb}${suffix}`, { force: true });
+    await env.reset();
+    expect(await app.waitForCondition('Progressing', 'TemporalMismatch')).toContain(
+      'placement resolve app adopt',
+    );
     await app.annotate('resolve', 'adopt');
-    await app.restsOn('west');
+    await app.waitUntilIdleOn('west');
     await Promise.all([app.remove(), forced.remove()]);
   },
 );
@@ -155,33 +157,33 @@ it(
   'finishes running plans on a hub restored from a backup, and does not start an old Failover [P13.3] [P13.4]',
   NIGHTLY,
   async () => {
-    const deploy = (name: string) => new Application(stand, name).deploy();
+    const deploy = (name: string) => new TestApplication(env, name).deploy();
     const apps = await Promise.all([deploy('idle'), deploy('failing'), deploy('moving'), deploy('stale')]);
     const [idle, failing, moving, stale] = apps;
     await stale.failOver('west');
-    const outdated = await stale.restsOn('west');
+    const outdated = await stale.waitUntilIdleOn('west');
     await stale.relocate('east');
-    await stale.restsOn('east');
-    await stand.east.knobs({ demoteDelay: HOUR_MS });
+    await stale.waitUntilIdleOn('east');
+    await env.east.updateSettings({ demoteDelay: HOUR_MS });
     await Promise.all([failing.failOver('west'), moving.relocate('west')]);
-    await Promise.all([failing.waitsAt('F9'), moving.waitsAt('R5')]);
+    await Promise.all([failing.waitUntilWaitingAt('F9'), moving.waitUntilWaitingAt('R5')]);
 
-    await stand.kill('bridge', 'worker');
-    await Promise.all(SITES.map((site) => stand[site].kill('agents')));
+    await env.kill('bridge', 'worker');
+    await Promise.all(SIM_CLUSTERS.map((site) => env[site].kill('agents')));
     for (const app of apps) {
       const { metadata, spec } = app === stale ? outdated : await app.until(() => true);
       await (await app.workflow()).terminate();
       for (const key of [
         app.key,
-        { ...app.key, ...KINDS.decision, name: 'app-decision-1' },
-        ...SITES.flatMap((site) => [app.workKey(site), app.viewKey(site)]),
+        { ...app.key, ...SIM_KINDS.decision, name: 'app-decision-1' },
+        ...SIM_CLUSTERS.flatMap((site) => [app.workKey(site), app.viewKey(site)]),
       ]) {
-        await stand.hub
+        await env.hub
           .patch(key, { metadata: { finalizers: null } }, { kind: 'merge' })
           .catch(() => undefined);
-        await stand.hub.delete(key);
+        await env.hub.delete(key);
       }
-      await stand.hub.create({
+      await env.hub.create({
         ...DRPC,
         metadata: {
           name: 'app',
@@ -192,14 +194,18 @@ it(
         spec,
       });
     }
-    await stand.reset();
-    await Promise.all([idle.restsOn('east'), failing.restsOn('west'), moving.restsOn('west')]);
-    const advice = await stale.says('Progressing', 'Paused');
+    await env.reset();
+    await Promise.all([
+      idle.waitUntilIdleOn('east'),
+      failing.waitUntilIdleOn('west'),
+      moving.waitUntilIdleOn('west'),
+    ]);
+    const advice = await stale.waitForCondition('Progressing', 'Paused');
     expect((await stale.get())?.status?.phase).toBe('WaitForUser');
-    await stale.writesOn('east');
-    await stale.keepsOnly('west');
+    await stale.waitForWriteOn('east');
+    await stale.allowLossOfLinesNotOn('west');
     await stale.annotate('resolve', /\d+\/pause\/retry/.exec(advice)?.[0] ?? '');
-    await stale.restsOn('west');
+    await stale.waitUntilIdleOn('west');
     await Promise.all(apps.map((app) => app.remove()));
   },
 );
@@ -209,28 +215,28 @@ it(
   "does not resume an old failover after the hub's etcd is rolled back while the agents run (Ramen 250, 300) [P3.8] [P13.3]",
   NIGHTLY,
   async () => {
-    const app = await new Application(stand, 'back').deploy({ storageClass: 'regional-mode' });
-    const { etcd } = dataPaths(stand.dataDir);
-    await stand.west.knobs({ modeNever: true });
+    const app = await new TestApplication(env, 'back').deploy({ storageClass: 'regional-mode' });
+    const { etcd } = dataPaths(env.dataDir);
+    await env.west.updateSettings({ modeNever: true });
     await app.failOver('west');
-    await app.waitsAt('F3');
-    await stand.kill('etcd');
+    await app.waitUntilWaitingAt('F3');
+    await env.kill('etcd');
     await cp(etcd, `${etcd}.snapshot`, { recursive: true });
-    await stand.reset();
-    await app.restsOn('west');
+    await env.reset();
+    await app.waitUntilIdleOn('west');
     await app.relocate('east');
-    await app.restsOn('east');
+    await app.waitUntilIdleOn('east');
 
-    await stand.kill('bridge', 'worker', 'apiserver', 'etcd');
-    await Promise.all(SITES.map((site) => stand[site].kill('agents')));
+    await env.kill('bridge', 'worker', 'apiserver', 'etcd');
+    await Promise.all(SIM_CLUSTERS.map((site) => env[site].kill('agents')));
     await rm(etcd, { recursive: true });
     await cp(`${etcd}.snapshot`, etcd, { recursive: true });
-    await stand.heal();
-    await app.event('HubPutBack');
-    await app.says('Progressing', 'Paused');
-    expect((await stand.west.kube.get<Vrg>({ ...app.key, ...KINDS.vrg }))?.spec.replicationState).toBe(
+    await env.restartKilled();
+    await app.waitForEvent('HubPutBack');
+    await app.waitForCondition('Progressing', 'Paused');
+    expect((await env.west.kube.get<SimVrg>({ ...app.key, ...SIM_KINDS.vrg }))?.spec.replicationState).toBe(
       'secondary',
     );
-    await app.writesOn('east');
+    await app.waitForWriteOn('east');
   },
 );

@@ -1,136 +1,148 @@
 /** Tests that the simulated clusters behave like real ones, and lose data where real ones would. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { KINDS } from '../../local/placement/kinds.js';
-import { listKeys } from '../../local/placement/s3.js';
+import { SIM_KINDS } from '../../local/placement/kinds.js';
+import { listSimS3Keys } from '../../local/placement/s3.js';
 import { poll } from '../support/stack.js';
-import { isProtected, isReady, isSecondary, openManual, type Manual } from './support/by-hand.js';
-import { lost, startStand, type Stand } from './support/stand.js';
-import { watch } from './support/watcher.js';
+import {
+  isVrgProtected,
+  isVrgReady,
+  isVrgSecondary,
+  createManualApplication,
+  type ManualApplication,
+} from './support/by-hand.js';
+import { findLostLines, startPlacementTestEnv, type PlacementTestEnv } from './support/stand.js';
+import { watchVolumes } from './support/watcher.js';
 
-let stand: Stand;
-let app: Manual | undefined;
+let env: PlacementTestEnv;
+let app: ManualApplication | undefined;
 beforeAll(async () => {
-  stand = await startStand();
+  env = await startPlacementTestEnv();
 });
-afterAll(() => stand.close());
+afterAll(() => env.close());
 afterEach(async () => {
   await app?.close();
   app = undefined;
-  await stand.reset();
+  await env.reset();
 });
-const begin = async (prefix: string): Promise<Manual> => (app = await openManual(stand, prefix));
+const begin = async (prefix: string): Promise<ManualApplication> =>
+  (app = await createManualApplication(env, prefix));
 
 /** Runs the steps of a relocate in the correct order, until neither cluster is primary. */
-async function demote(manual: Manual): Promise<void> {
-  const { east } = stand;
-  await manual.vrg(east, { replicationState: 'primary', prepareForFinalSync: true });
+async function demote(manual: ManualApplication): Promise<void> {
+  const { east } = env;
+  await manual.applyVrg(east, { replicationState: 'primary', prepareForFinalSync: true });
   await manual.until(east, (vrg) => vrg.status?.prepareForFinalSyncComplete === true);
   await manual.place();
-  await manual.vrg(east, { replicationState: 'primary', runFinalSync: true });
+  await manual.applyVrg(east, { replicationState: 'primary', runFinalSync: true });
   await manual.until(east, (vrg) => vrg.status?.finalSyncComplete === true);
-  await manual.vrg(east, { replicationState: 'secondary', action: 'Relocate' });
-  await manual.until(east, (vrg) => isSecondary(vrg) && isProtected(vrg));
+  await manual.applyVrg(east, { replicationState: 'secondary', action: 'Relocate' });
+  await manual.until(east, (vrg) => isVrgSecondary(vrg) && isVrgProtected(vrg));
 }
 
 describe('with steps in the correct order', { tags: ['nightly'] }, () => {
   it('relocates without data loss [P17.1]', async () => {
     const manual = await begin('relocate');
-    const { east, west } = stand;
+    const { east, west } = env;
     await manual.deploy(east, west);
     const image = await manual.image();
-    const watcher = watch(stand, manual);
-    await watcher.note('deploy', { runsIn: 'east' });
+    const watcher = watchVolumes(env, manual);
+    await watcher.snapshot('deploy', { runsIn: 'east' });
     await demote(manual);
-    await watcher.note('demote');
-    await manual.vrg(west, { replicationState: 'primary', action: 'Relocate' });
-    await manual.until(west, isReady);
+    await watcher.snapshot('demote');
+    await manual.applyVrg(west, { replicationState: 'primary', action: 'Relocate' });
+    await manual.until(west, isVrgReady);
     await manual.place('west');
     const written = await east.written(image);
-    const now = await manual.writes(west, written.length + 3);
-    expect(lost(written, now)).toEqual([]);
+    const now = await manual.waitForLines(west, written.length + 3);
+    expect(findLostLines(written, now)).toEqual([]);
     expect(now.at(-1)).toContain(' west ');
-    await watcher.note('place west', { runsIn: 'west' });
-    expect(watcher.told()).toEqual([]);
+    await watcher.snapshot('place west', { runsIn: 'west' });
+    expect(watcher.summarizeLosses()).toEqual([]);
   });
 
   it('loses only unreplicated data in a failover [P17.1]', async () => {
     const manual = await begin('failover');
-    const { east, west } = stand;
+    const { east, west } = env;
     await manual.deploy(east, west);
     const image = await manual.image();
-    await east.knobs({ storagePartition: true });
-    await behind(image, 4);
-    const watcher = watch(stand, manual);
-    await watcher.note('cut', { runsIn: 'east' });
+    await east.updateSettings({ storagePartition: true });
+    await waitForReplicationLag(image, 4);
+    const watcher = watchVolumes(env, manual);
+    await watcher.snapshot('cut', { runsIn: 'east' });
     const replicated = await west.lines(image);
-    await manual.vrg(west, { replicationState: 'primary', action: 'Failover' });
-    await manual.until(west, isReady);
-    await watcher.note('promote west', { takes: 'west' });
+    await manual.applyVrg(west, { replicationState: 'primary', action: 'Failover' });
+    await manual.until(west, isVrgReady);
+    await watcher.snapshot('promote west', { takes: 'west' });
     await manual.place('west', 'east');
-    const now = await manual.writes(west, replicated.length + 3);
+    const now = await manual.waitForLines(west, replicated.length + 3);
     const written = await east.written(image);
-    expect(lost(replicated, now)).toEqual([]);
-    expect(lost(written, now).length).toBeGreaterThan(3);
-    await watcher.note('place west', { runsIn: 'west' });
-    expect(watcher.told()).toEqual(['place west: left, excused']);
+    expect(findLostLines(replicated, now)).toEqual([]);
+    expect(findLostLines(written, now).length).toBeGreaterThan(3);
+    await watcher.snapshot('place west', { runsIn: 'west' });
+    expect(watcher.summarizeLosses()).toEqual(['place west: left, excused']);
     expect(watcher.losses().length).toBeGreaterThan(3);
 
-    await east.knobs({ storagePartition: false });
-    await manual.vrg(east, { replicationState: 'secondary', action: 'Failover' });
+    await east.updateSettings({ storagePartition: false });
+    await manual.applyVrg(east, { replicationState: 'secondary', action: 'Failover' });
     await manual.place('west');
-    await manual.until(east, isSecondary);
+    await manual.until(east, isVrgSecondary);
     await poll(
       () => east.lines(image),
-      (lines) => lost(now, lines).length === 0,
+      (lines) => findLostLines(now, lines).length === 0,
     );
     expect(await manual.claim(east)).toBeUndefined();
   });
 
   it('runs and reverts a test failover without data loss [P8.3] [P17.1]', async () => {
     const manual = await begin('test');
-    const { east, west } = stand;
+    const { east, west } = env;
     await manual.deploy(east, west);
     const image = await manual.image();
-    await manual.vrg(west, { replicationState: 'primary', action: 'Failover', dryRun: true, test: 'true' });
-    await manual.until(west, isReady);
+    await manual.applyVrg(west, {
+      replicationState: 'primary',
+      action: 'Failover',
+      dryRun: true,
+      test: 'true',
+    });
+    await manual.until(west, isVrgReady);
     await manual.place('west', 'east');
     await poll(
       () => west.written(image),
       (lines) => lines.length > 2,
     );
     // The test workload is removed before its volume is demoted. The claim must be kept until the demotion.
-    await west.knobs({ demoteDelay: 60_000 });
-    await manual.vrg(west, { replicationState: 'secondary', action: 'Failover', test: 'true' });
+    await west.updateSettings({ demoteDelay: 60_000 });
+    await manual.applyVrg(west, { replicationState: 'secondary', action: 'Failover', test: 'true' });
     await manual.place('east');
     await poll(
       () => manual.claim(west),
       (claim) => claim?.metadata.finalizers?.includes('kubernetes.io/pvc-protection') !== true,
     );
     expect(await manual.claim(west)).toBeDefined();
-    await west.knobs({ demoteDelay: 0 });
-    await manual.until(west, isSecondary);
+    await west.updateSettings({ demoteDelay: 0 });
+    await manual.until(west, isVrgSecondary);
     const written = await east.written(image);
     await poll(
       () => west.lines(image),
-      (lines) => lost(written, lines).length === 0,
+      (lines) => findLostLines(written, lines).length === 0,
     );
-    expect(lost(written, await east.lines(image))).toEqual([]);
+    expect(findLostLines(written, await east.lines(image))).toEqual([]);
     expect((await west.lines(image)).filter((line) => line.includes(' west '))).toEqual([]);
   });
 });
 
 it('the work agent repairs drift without rewriting an unchanged status [P17.1]', async () => {
-  const { east, hub } = stand;
-  await east.knobs({ applyAgain: [1200, 1200] });
+  const { east, hub } = env;
+  await east.updateSettings({ applyAgain: [1200, 1200] });
   const manual = await begin('repair');
   const { name } = manual;
-  await manual.vrg(east, { replicationState: 'secondary' });
-  const read = () => hub.get({ ...KINDS.work, namespace: 'east', name: `${name}-${name}-vrg-mw` });
+  await manual.applyVrg(east, { replicationState: 'secondary' });
+  const read = () => hub.get({ ...SIM_KINDS.work, namespace: 'east', name: `${name}-${name}-vrg-mw` });
   const before = await poll(read, (work) => work?.['status'] !== undefined);
   // Once the second edit is repaired, the first repair has finished all of its status writes.
   for (let edits = 0; edits < 2; edits += 1) {
     const edit = { spec: { action: 'Relocate' } };
-    await east.kube.patch({ ...KINDS.vrg, namespace: name, name }, edit, { kind: 'merge' });
+    await east.kube.patch({ ...SIM_KINDS.vrg, namespace: name, name }, edit, { kind: 'merge' });
     await manual.until(east, ({ spec }) => spec.action === undefined);
   }
   expect(await read()).toEqual(before);
@@ -139,129 +151,129 @@ it('the work agent repairs drift without rewriting an unchanged status [P17.1]',
 describe('data is lost when', () => {
   it("a primary's decision is removed without a final sync [P17.2] (a)", async () => {
     const manual = await begin('loss-a');
-    const { east, west } = stand;
+    const { east, west } = env;
     await manual.deploy(east, west);
     const image = await manual.image();
-    const watcher = watch(stand, manual);
-    await watcher.note('deploy', { runsIn: 'east' });
+    const watcher = watchVolumes(env, manual);
+    await watcher.snapshot('deploy', { runsIn: 'east' });
     await manual.place();
-    await gone(manual, image);
-    await watcher.note('remove the decision');
-    expect(watcher.told()).toEqual(['remove the decision: gone']);
+    await expectVolumeDeleted(manual, image);
+    await watcher.snapshot('remove the decision');
+    expect(watcher.summarizeLosses()).toEqual(['remove the decision: gone']);
   });
 
   it('the final sync flag is cleared on a primary whose decision was removed [P17.2] (b)', async () => {
     const manual = await begin('loss-b');
-    const { east, west } = stand;
+    const { east, west } = env;
     await manual.deploy(east, west);
     const image = await manual.image();
-    await manual.vrg(east, { replicationState: 'primary', prepareForFinalSync: true });
+    await manual.applyVrg(east, { replicationState: 'primary', prepareForFinalSync: true });
     await manual.place();
     await poll(
       () => manual.claim(east),
       (claim) => claim?.metadata.deletionTimestamp !== undefined,
     );
     // The final sync flag keeps the claim from being deleted.
-    const watcher = watch(stand, manual);
-    await watcher.note('remove the decision');
-    expect(watcher.told()).toEqual([]);
-    await manual.vrg(east, { replicationState: 'primary' });
-    await gone(manual, image);
-    await watcher.note('clear the flag');
-    expect(watcher.told()).toEqual(['clear the flag: gone']);
+    const watcher = watchVolumes(env, manual);
+    await watcher.snapshot('remove the decision');
+    expect(watcher.summarizeLosses()).toEqual([]);
+    await manual.applyVrg(east, { replicationState: 'primary' });
+    await expectVolumeDeleted(manual, image);
+    await watcher.snapshot('clear the flag');
+    expect(watcher.summarizeLosses()).toEqual(['clear the flag: gone']);
     expect(watcher.losses().map(({ line }) => line)).toEqual(await east.written(image));
   });
 
   it('a VRG with a terminating claim is promoted again before it is Secondary [P17.2] (c)', async () => {
     const manual = await begin('loss-c');
-    const { east, west } = stand;
+    const { east, west } = env;
     await manual.deploy(east, west);
     const image = await manual.image();
-    await east.knobs({ demoteDelay: 3_600_000 });
-    await manual.vrg(east, { replicationState: 'primary', prepareForFinalSync: true });
+    await east.updateSettings({ demoteDelay: 3_600_000 });
+    await manual.applyVrg(east, { replicationState: 'primary', prepareForFinalSync: true });
     await manual.place();
     await poll(
       () => manual.claim(east),
       (claim) => claim?.metadata.deletionTimestamp !== undefined,
     );
-    await manual.vrg(east, { replicationState: 'secondary', action: 'Relocate' });
-    const watcher = watch(stand, manual);
-    await watcher.note('demote');
-    expect(watcher.told()).toEqual([]);
-    await manual.vrg(east, { replicationState: 'primary', action: 'Relocate' });
-    await gone(manual, image);
-    await watcher.note('promote again');
-    expect(watcher.told()).toEqual(['promote again: gone']);
+    await manual.applyVrg(east, { replicationState: 'secondary', action: 'Relocate' });
+    const watcher = watchVolumes(env, manual);
+    await watcher.snapshot('demote');
+    expect(watcher.summarizeLosses()).toEqual([]);
+    await manual.applyVrg(east, { replicationState: 'primary', action: 'Relocate' });
+    await expectVolumeDeleted(manual, image);
+    await watcher.snapshot('promote again');
+    expect(watcher.summarizeLosses()).toEqual(['promote again: gone']);
   });
 
   it('the workload is placed before the volumes are restored [P17.2] (d)', async () => {
     const manual = await begin('loss-d');
-    const { east, west } = stand;
+    const { east, west } = env;
     await manual.deploy(east, west);
     const image = await manual.image();
     await demote(manual);
-    const watcher = watch(stand, manual);
-    await watcher.note('demote');
-    await west.knobs({ restoreDelay: 3_600_000 });
-    await manual.vrg(west, { replicationState: 'primary', action: 'Relocate' });
+    const watcher = watchVolumes(env, manual);
+    await watcher.snapshot('demote');
+    await west.updateSettings({ restoreDelay: 3_600_000 });
+    await manual.applyVrg(west, { replicationState: 'primary', action: 'Relocate' });
     await manual.place('west');
     await poll(
       () => manual.claim(west),
       (claim) => claim?.status?.phase === 'Bound',
     );
-    await watcher.note('place west', { runsIn: 'west' });
-    await west.knobs({ restoreDelay: 0 });
-    await manual.until(west, isReady);
-    const now = await manual.writes(west, 3);
+    await watcher.snapshot('place west', { runsIn: 'west' });
+    await west.updateSettings({ restoreDelay: 0 });
+    await manual.until(west, isVrgReady);
+    const now = await manual.waitForLines(west, 3);
     const written = await east.written(image);
     expect(await manual.image()).not.toBe(image);
-    expect(lost(written, now)).toEqual(written);
-    await watcher.note('restore', { runsIn: 'west' });
-    expect(watcher.told()).toEqual(['place west: left']);
+    expect(findLostLines(written, now)).toEqual(written);
+    await watcher.snapshot('restore', { runsIn: 'west' });
+    expect(watcher.summarizeLosses()).toEqual(['place west: left']);
     expect(watcher.losses().map(({ line }) => line)).toEqual(written);
   });
 
   it('a VRG with unreplicated data is demoted with action Failover [P17.2] (e)', async () => {
     const manual = await begin('loss-e');
-    const { east, west } = stand;
+    const { east, west } = env;
     await manual.deploy(east, west);
     const image = await manual.image();
-    await east.knobs({ timeScale: 10 });
-    await behind(image, 6);
-    await manual.vrg(east, { replicationState: 'primary', prepareForFinalSync: true });
+    await east.updateSettings({ timeScale: 10 });
+    await waitForReplicationLag(image, 6);
+    await manual.applyVrg(east, { replicationState: 'primary', prepareForFinalSync: true });
     await manual.place();
-    const watcher = watch(stand, manual);
-    await watcher.note('remove the decision');
-    await manual.vrg(east, { replicationState: 'secondary', action: 'Failover' });
-    await manual.until(east, isSecondary);
+    const watcher = watchVolumes(env, manual);
+    await watcher.snapshot('remove the decision');
+    await manual.applyVrg(east, { replicationState: 'secondary', action: 'Failover' });
+    await manual.until(east, isVrgSecondary);
     const replicated = await west.lines(image);
     await poll(
       () => east.lines(image),
       (lines) => lines.length === replicated.length,
     );
-    await watcher.note('demote as a failover does');
-    await manual.vrg(west, { replicationState: 'primary', action: 'Relocate' });
-    await manual.until(west, isReady);
+    await watcher.snapshot('demote as a failover does');
+    await manual.applyVrg(west, { replicationState: 'primary', action: 'Relocate' });
+    await manual.until(west, isVrgReady);
     await manual.place('west');
-    const now = await manual.writes(west, replicated.length + 1);
-    await watcher.note('place west', { runsIn: 'west' });
-    expect(watcher.told()).toEqual(['demote as a failover does: gone']);
-    expect(lost(await east.written(image), now).length).toBeGreaterThan(5);
+    const now = await manual.waitForLines(west, replicated.length + 1);
+    await watcher.snapshot('place west', { runsIn: 'west' });
+    expect(watcher.summarizeLosses()).toEqual(['demote as a failover does: gone']);
+    expect(findLostLines(await east.written(image), now).length).toBeGreaterThan(5);
   });
 });
 
 /** Waits until the copy on west lacks at least `count` lines that were written on east. */
-async function behind(image: string, count: number): Promise<void> {
-  const { east, west } = stand;
+async function waitForReplicationLag(image: string, count: number): Promise<void> {
+  const { east, west } = env;
   await poll(
-    async () => lost(await east.written(image), await west.lines(image)).length,
-    (lacking) => lacking >= count,
+    async () => findLostLines(await east.written(image), await west.lines(image)).length,
+    (missing) => missing >= count,
   );
 }
 
 /** Waits until the volume's data is deleted on both clusters, and checks that no S3 store has its PersistentVolume. */
-async function gone(manual: Manual, image: string): Promise<void> {
-  const { east, west } = stand;
+async function expectVolumeDeleted(manual: ManualApplication, image: string): Promise<void> {
+  const { east, west } = env;
   await poll(
     () => manual.claim(east),
     (claim) => claim === undefined,
@@ -273,5 +285,5 @@ async function gone(manual: Manual, image: string): Promise<void> {
   expect((await east.written(image)).length).toBeGreaterThan(0);
   const { name } = manual;
   for (const { store } of [east, west])
-    expect(await listKeys(store, `${name}/${name}/v1.PersistentVolume/`)).toEqual([]);
+    expect(await listSimS3Keys(store, `${name}/${name}/v1.PersistentVolume/`)).toEqual([]);
 }

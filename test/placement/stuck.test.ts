@@ -1,21 +1,21 @@
 /** Slow, faulty or lost clusters, and manual interference. Every wait must report its cause and be resolvable. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
-import { conditionOf, homeOf, isAtRest } from '../../api/placement/control.js';
+import { findRamenCondition, primaryClusterOf, isDrpcIdle } from '../../api/placement/control.js';
 import { RAMEN_API, RAMEN_LABELS } from '../../api/placement/names.js';
 import type { DRCluster } from '../../api/placement/types.js';
 import { applyObject, readObjects } from '../../local/apply.js';
-import { KINDS, type Decision } from '../../local/placement/kinds.js';
+import { SIM_KINDS, type SimDecision } from '../../local/placement/kinds.js';
 import { poll } from '../support/poll.js';
-import { Application } from './support/application.js';
-import { startStand, type Stand } from './support/stand.js';
+import { TestApplication } from './support/application.js';
+import { startPlacementTestEnv, type PlacementTestEnv } from './support/stand.js';
 
-let stand: Stand;
+let env: PlacementTestEnv;
 beforeAll(async () => {
-  stand = await startStand();
+  env = await startPlacementTestEnv();
 });
-afterEach(() => stand.reset());
-afterAll(() => stand.close());
+afterEach(() => env.reset());
+afterAll(() => env.close());
 
 const NIGHTLY = { tags: ['nightly'], timeout: 600_000 };
 const HOUR_MS = 3_600_000;
@@ -24,34 +24,34 @@ it(
   'waits for fencing in a Metro failover, and keeps the fence while the old primary could write (Ramen 619) [P6.1] [P14.2]',
   NIGHTLY,
   async () => {
-    const app = await new Application(stand, 'metro').deploy({
+    const app = await new TestApplication(env, 'metro').deploy({
       storageClass: 'metro',
       spec: { drPolicyRef: { name: 'metro' } },
     });
     const east = { apiVersion: RAMEN_API, kind: 'DRCluster', name: 'east' };
     const fence = (clusterFence: string) =>
-      stand.hub.patch(east, { spec: { clusterFence } }, { kind: 'merge' });
+      env.hub.patch(east, { spec: { clusterFence } }, { kind: 'merge' });
     const reaches = (phase: string) =>
       poll(
-        () => stand.hub.get<DRCluster>(east),
+        () => env.hub.get<DRCluster>(east),
         (cluster) => cluster?.status?.phase === phase,
       );
-    await stand.east.knobs({ partition: true });
+    await env.east.updateSettings({ partition: true });
     await app.failOver('west');
-    expect(await app.says('Stuck', 'NotFenced')).toContain('clusterFence: Fenced');
+    expect(await app.waitForCondition('Stuck', 'NotFenced')).toContain('clusterFence: Fenced');
     expect(await app.decisions()).toEqual(['east']);
     await fence('Fenced');
-    await app.says('Progressing', 'WaitingForOldHome');
+    await app.waitForCondition('Progressing', 'WaitingForOldHome');
     await fence('Unfenced');
-    expect(conditionOf(await reaches('Unfencing'), 'Fenced')).toMatchObject({
+    expect(findRamenCondition(await reaches('Unfencing'), 'Fenced')).toMatchObject({
       status: 'True',
       message: 'still fenced',
     });
-    await stand.east.knobs({ partition: false });
-    await app.restsOn('west');
-    expect(conditionOf(await reaches('Unfenced'), 'Clean')?.status).toBe('True');
+    await env.east.updateSettings({ partition: false });
+    await app.waitUntilIdleOn('west');
+    expect(findRamenCondition(await reaches('Unfenced'), 'Clean')?.status).toBe('True');
     await app.relocate('east');
-    await app.restsOn('east');
+    await app.waitUntilIdleOn('east');
     await app.remove();
   },
 );
@@ -60,21 +60,23 @@ it(
   'shares a MaintenanceMode, lets the user skip it, and deletes it with its last claim (Ramen 2348, 2390, 2401) [P11.3] [P14.3]',
   NIGHTLY,
   async () => {
-    const deploy = () => new Application(stand, 'mode').deploy({ storageClass: 'regional-mode' });
-    const [hasty, patient] = await Promise.all([deploy(), deploy()]);
+    const deploy = () => new TestApplication(env, 'mode').deploy({ storageClass: 'regional-mode' });
+    const [skipping, waiting] = await Promise.all([deploy(), deploy()]);
     const mode = () =>
-      stand.hub.get({ ...KINDS.work, namespace: 'west', name: 'replication-simulated-mmode-mw' });
-    await stand.west.knobs({ modeNever: true });
-    for (const app of [hasty, patient]) await app.failOver('west');
-    for (const app of [hasty, patient])
-      expect(await app.says('Stuck', 'MaintenanceModePending')).toContain('resolve app 2/F3/skip');
-    await hasty.annotate('resolve', '2/F3/skip');
-    await hasty.restsOn('west');
+      env.hub.get({ ...SIM_KINDS.work, namespace: 'west', name: 'replication-simulated-mmode-mw' });
+    await env.west.updateSettings({ modeNever: true });
+    for (const app of [skipping, waiting]) await app.failOver('west');
+    for (const app of [skipping, waiting])
+      expect(await app.waitForCondition('Stuck', 'MaintenanceModePending')).toContain(
+        'resolve app 2/F3/skip',
+      );
+    await skipping.annotate('resolve', '2/F3/skip');
+    await skipping.waitUntilIdleOn('west');
     expect(await mode()).toBeDefined();
-    await stand.west.knobs({ modeNever: false });
-    await patient.restsOn('west');
+    await env.west.updateSettings({ modeNever: false });
+    await waiting.waitUntilIdleOn('west');
     await poll(mode, (work) => work === undefined);
-    await Promise.all([hasty.remove(), patient.remove()]);
+    await Promise.all([skipping.remove(), waiting.remove()]);
   },
 );
 
@@ -82,19 +84,19 @@ it(
   'reverses a relocate that is stuck in its final sync, and reports undeleted claims (Ramen 398, 1791, 2381) [P3.6] [P9.2]',
   NIGHTLY,
   async () => {
-    const app = await new Application(stand, 'turn').deploy();
-    await stand.east.knobs({ finalSyncDelay: HOUR_MS, keepPvcs: true });
+    const app = await new TestApplication(env, 'turn').deploy();
+    await env.east.updateSettings({ finalSyncDelay: HOUR_MS, keepPvcs: true });
     await app.relocate('west');
-    await app.waitsAt('R4');
-    await app.says('Stuck', 'FinalSyncPending');
-    expect(await app.paceOf('east')).toBe(1);
+    await app.waitUntilWaitingAt('R4');
+    await app.waitForCondition('Stuck', 'FinalSyncPending');
+    expect(await app.viewIntervalOf('east')).toBe(1);
     await app.relocate('east');
-    await app.event('DRPCTurned');
-    expect(await app.says('Stuck', 'VolumesInUse')).toContain('or not deleted: data');
-    await stand.east.kube.delete({ ...KINDS.claim, namespace: app.namespace, name: 'data' });
-    await app.restsOn('east');
+    await app.waitForEvent('DRPCTurned');
+    expect(await app.waitForCondition('Stuck', 'VolumesInUse')).toContain('or not deleted: data');
+    await env.east.kube.delete({ ...SIM_KINDS.claim, namespace: app.namespace, name: 'data' });
+    await app.waitUntilIdleOn('east');
     await poll(
-      () => app.paceOf('east'),
+      () => app.viewIntervalOf('east'),
       (seconds) => seconds === 30,
     );
     await app.remove();
@@ -106,34 +108,34 @@ it(
   NIGHTLY,
   async () => {
     const [before, after] = await Promise.all([
-      new Application(stand, 'before').deploy(),
-      new Application(stand, 'after').deploy(),
+      new TestApplication(env, 'before').deploy(),
+      new TestApplication(env, 'after').deploy(),
     ]);
     const apps = [before, after];
     const workloads = () =>
       Promise.all(
         apps.map(
           async ({ namespace }) =>
-            (await stand.east.kube.get({ ...KINDS.deployment, namespace, name: 'app' }))?.metadata.uid,
+            (await env.east.kube.get({ ...SIM_KINDS.deployment, namespace, name: 'app' }))?.metadata.uid,
         ),
       );
     const running = await workloads();
-    await stand.east.knobs({ partition: true, storagePartition: true });
+    await env.east.updateSettings({ partition: true, storagePartition: true });
     for (const app of apps) await app.failOver('west');
-    for (const app of apps) await app.says('Progressing', 'WaitingForOldHome');
-    await stand.west.kill('agents');
+    for (const app of apps) await app.waitForCondition('Progressing', 'WaitingForOldHome');
+    await env.west.kill('agents');
     await before.failOver('east');
-    await before.event('DRPCTurned');
-    await stand.east.knobs({ partition: false, storagePartition: false });
-    await after.waitsAt('F9');
+    await before.waitForEvent('DRPCTurned');
+    await env.east.updateSettings({ partition: false, storagePartition: false });
+    await after.waitUntilWaitingAt('F9');
     await after.failOver('east');
     for (const app of apps)
       await poll(
         () => app.decisions(),
         (decided) => decided.join() === 'east,(west)',
       );
-    await stand.heal();
-    for (const app of apps) await app.restsOn('east');
+    await env.restartKilled();
+    for (const app of apps) await app.waitUntilIdleOn('east');
     expect(await workloads()).toEqual(running);
     await Promise.all(apps.map((app) => app.remove()));
   },
@@ -143,23 +145,23 @@ it(
   'does not proceed on stale or malformed views, an unknown state or a rejected manifest (Ramen 254, 1020, 1479, 2826) [P3.3] [P3.4] [P3.5]',
   NIGHTLY,
   async () => {
-    const app = await new Application(stand, 'views').deploy();
-    const seen = (words: string) =>
-      app.until((now) => conditionOf(now, 'Stuck')?.message?.includes(words) === true);
-    await stand.west.knobs({ viewDead: true });
+    const app = await new TestApplication(env, 'views').deploy();
+    const waitForStuckMessage = (text: string) =>
+      app.until((now) => findRamenCondition(now, 'Stuck')?.message?.includes(text) === true);
+    await env.west.updateSettings({ viewDead: true });
     await app.failOver('west');
-    await seen('F1: waiting until west can take over; last seen: no answer');
-    await stand.west.knobs({ viewDead: false, viewMalformed: 'twoConditions', stateIs: 'Sideways' });
-    await seen('does not have exactly one condition');
-    await stand.west.knobs({ viewMalformed: 'otherKind' });
-    await seen('does not contain a VolumeReplicationGroup');
-    await stand.west.knobs({ viewMalformed: 'no' });
-    await seen('state Sideways');
+    await waitForStuckMessage('F1: waiting until west can take over; last seen: no answer');
+    await env.west.updateSettings({ viewDead: false, viewMalformed: 'twoConditions', stateIs: 'Sideways' });
+    await waitForStuckMessage('does not have exactly one condition');
+    await env.west.updateSettings({ viewMalformed: 'otherKind' });
+    await waitForStuckMessage('does not contain a VolumeReplicationGroup');
+    await env.west.updateSettings({ viewMalformed: 'no' });
+    await waitForStuckMessage('state Sideways');
     expect(await app.decisions()).toEqual(['east']);
-    await stand.west.knobs({ stateIs: '', applyRefused: 'quota exceeded' });
-    await seen('quota exceeded');
-    await stand.west.knobs({ applyRefused: '' });
-    await app.restsOn('west');
+    await env.west.updateSettings({ stateIs: '', applyRefused: 'quota exceeded' });
+    await waitForStuckMessage('quota exceeded');
+    await env.west.updateSettings({ applyRefused: '' });
+    await app.waitUntilIdleOn('west');
     await app.remove();
   },
 );
@@ -168,21 +170,21 @@ it(
   'follows the last of 100 rapid edits while views are deleted every second (Ramen 347) [P9.3]',
   NIGHTLY,
   async () => {
-    const app = await new Application(stand, 'edits').deploy();
+    const app = await new TestApplication(env, 'edits').deploy();
     const done = new AbortController();
-    const meddling = (async () => {
+    const deletingViews = (async () => {
       for (let n = 0; n < 300 && !done.signal.aborted; n += 1)
         await Promise.all([
-          stand.hub.delete(app.viewKey('east')),
-          stand.hub.delete(app.viewKey('west')),
+          env.hub.delete(app.viewKey('east')),
+          env.hub.delete(app.viewKey('west')),
           sleep(1000),
         ]);
     })();
     await Promise.all(Array.from({ length: 99 }, (_, n) => app.relocate(n % 2 === 0 ? 'west' : 'east')));
     await app.relocate('west');
-    await app.until((now) => isAtRest(now) && homeOf(now) === 'west').finally(() => done.abort());
-    await meddling;
-    expect((await app.restsOn('west')).status?.phase).toBe('Relocated');
+    await app.until((now) => isDrpcIdle(now) && primaryClusterOf(now) === 'west').finally(() => done.abort());
+    await deletingViews;
+    expect((await app.waitUntilIdleOn('west')).status?.phase).toBe('Relocated');
     await app.remove();
   },
 );
@@ -191,21 +193,21 @@ it(
   'finishes a failover although its decision is edited and its Placement is deleted midway [P3.8] [P12.1]',
   NIGHTLY,
   async () => {
-    const app = await new Application(stand, 'meddled').deploy();
-    await stand.west.knobs({ restoreDelay: HOUR_MS });
+    const app = await new TestApplication(env, 'meddled').deploy();
+    await env.west.updateSettings({ restoreDelay: HOUR_MS });
     await app.failOver('west');
-    await app.waitsAt('F6');
+    await app.waitUntilWaitingAt('F6');
     const decisions = [{ clusterName: 'east', reason: '' }];
-    await stand.hub.patch(
-      { ...app.key, ...KINDS.decision, name: 'app-decision-1' },
+    await env.hub.patch(
+      { ...app.key, ...SIM_KINDS.decision, name: 'app-decision-1' },
       { status: { decisions } },
       { kind: 'merge', subresource: 'status' },
     );
-    await app.event('DRPCDriftRepaired', 'the decision is east and should be none');
-    await stand.hub.delete({ ...app.key, ...KINDS.placement });
+    await app.waitForEvent('DRPCDriftRepaired', 'the decision is east and should be none');
+    await env.hub.delete({ ...app.key, ...SIM_KINDS.placement });
     await app.until(({ metadata }) => metadata.deletionTimestamp !== undefined);
-    await stand.west.knobs({ restoreDelay: 0 });
-    await app.gone();
+    await env.west.updateSettings({ restoreDelay: 0 });
+    await app.waitUntilDeleted();
     expect(app.trace()).toContain('FailedOver Completed TT');
     expect(app.violations()).toEqual([]);
     await app.remove();
@@ -216,22 +218,22 @@ it(
   'repairs an edited ManifestWork, and waits for one that a foreign finalizer blocks [P3.1] [P3.8] [P3.10]',
   NIGHTLY,
   async () => {
-    const app = await new Application(stand, 'held').deploy();
+    const app = await new TestApplication(env, 'held').deploy();
     const edit = (...operations: object[]) =>
-      stand.hub.patch(app.workKey('west'), operations, { kind: 'json' });
+      env.hub.patch(app.workKey('west'), operations, { kind: 'json' });
     await edit(
       { op: 'add', path: '/spec/workload/manifests/0/spec/runFinalSync', value: true },
       { op: 'add', path: '/metadata/finalizers/-', value: 'example.com/held' },
     );
-    await app.event('DRPCDriftRepaired', 'runFinalSync in the ManifestWork of west was changed');
-    await stand.hub.delete(app.workKey('west'));
-    await app.says('PeerReady', 'NotSecondary');
-    expect(await app.says('Stuck', 'WorkConflict')).toMatch(/^Drift: .*example.com\/held/);
+    await app.waitForEvent('DRPCDriftRepaired', 'runFinalSync in the ManifestWork of west was changed');
+    await env.hub.delete(app.workKey('west'));
+    await app.waitForCondition('PeerReady', 'NotSecondary');
+    expect(await app.waitForCondition('Stuck', 'WorkConflict')).toMatch(/^Drift: .*example.com\/held/);
     await app.failOver('west');
-    await app.waitsAt('F1');
-    expect(await app.says('Stuck', 'WorkConflict')).toContain('is being deleted');
+    await app.waitUntilWaitingAt('F1');
+    expect(await app.waitForCondition('Stuck', 'WorkConflict')).toContain('is being deleted');
     await edit({ op: 'remove', path: '/metadata/finalizers' });
-    await app.restsOn('west');
+    await app.waitUntilIdleOn('west');
     await app.remove();
   },
 );
@@ -240,41 +242,41 @@ it(
   'removes a second decision, ignores an empty PlacementDecision, and restores a removed label [P3.8]',
   NIGHTLY,
   async () => {
-    const app = await new Application(stand, 'strays').deploy();
+    const app = await new TestApplication(env, 'strays').deploy();
     const { namespace } = app;
-    const keyOf = (n: number) => ({ ...KINDS.decision, namespace, name: `app-decision-${n}` });
+    const keyOf = (n: number) => ({ ...SIM_KINDS.decision, namespace, name: `app-decision-${n}` });
     const labels = { [RAMEN_LABELS.placement]: 'app' };
-    await stand.hub.create({ ...KINDS.decision, metadata: { namespace, name: keyOf(2).name, labels } });
+    await env.hub.create({ ...SIM_KINDS.decision, metadata: { namespace, name: keyOf(2).name, labels } });
     await app.relocate('west');
-    await app.restsOn('west');
+    await app.waitUntilIdleOn('west');
 
-    await stand.east.knobs({ partition: true });
+    await env.east.updateSettings({ partition: true });
     const status = { decisions: [{ clusterName: 'east', reason: '' }] };
-    await stand.hub.patch(keyOf(2), { status }, { kind: 'merge', subresource: 'status' });
-    await app.event('DRPCDriftRepaired', 'west beside a second one and should be west');
-    expect((await stand.hub.get<Decision>(keyOf(2)))?.status?.decisions).toEqual([]);
+    await env.hub.patch(keyOf(2), { status }, { kind: 'merge', subresource: 'status' });
+    await app.waitForEvent('DRPCDriftRepaired', 'west beside a second one and should be west');
+    expect((await env.hub.get<SimDecision>(keyOf(2)))?.status?.decisions).toEqual([]);
 
-    await stand.hub.delete(keyOf(2));
-    await stand.hub.patch(keyOf(1), { metadata: { labels: null } }, { kind: 'merge' });
-    await app.event('DRPCDriftRepaired', 'the decision is none and should be west');
-    expect((await stand.hub.get(keyOf(1)))?.metadata.labels).toEqual(labels);
-    await stand.reset();
+    await env.hub.delete(keyOf(2));
+    await env.hub.patch(keyOf(1), { metadata: { labels: null } }, { kind: 'merge' });
+    await app.waitForEvent('DRPCDriftRepaired', 'the decision is none and should be west');
+    expect((await env.hub.get(keyOf(1)))?.metadata.labels).toEqual(labels);
+    await env.reset();
     await app.remove();
   },
 );
 
 it('reports a service account that lacks permissions in status [P1.7] [P11.2]', NIGHTLY, async () => {
-  await stand.hub.delete({
+  await env.hub.delete({
     apiVersion: 'rbac.authorization.k8s.io/v1',
     kind: 'ClusterRoleBinding',
     name: 'drover-placement',
   });
-  const app = await new Application(stand, 'rbac').create();
-  expect(await app.says('Stuck', 'Forbidden')).toContain(
+  const app = await new TestApplication(env, 'rbac').create();
+  expect(await app.waitForCondition('Stuck', 'Forbidden')).toContain(
     'system:serviceaccount:drover-system:drover-placement',
   );
-  for (const object of await readObjects('deploy/placement')) await applyObject(stand.hub, object);
-  await app.restsOn('east');
+  for (const object of await readObjects('deploy/placement')) await applyObject(env.hub, object);
+  await app.waitUntilIdleOn('east');
   await app.remove();
 });
 
@@ -282,22 +284,22 @@ it(
   'waits for a missing DRPolicy, and blocks its deletion while it is referenced [P2.2] [P14.1]',
   NIGHTLY,
   async () => {
-    const app = await new Application(stand, 'late').create({ spec: { drPolicyRef: { name: 'late' } } });
-    expect(await app.says('Available', 'Error')).toContain('DRPolicy "late" does not exist');
+    const app = await new TestApplication(env, 'late').create({ spec: { drPolicyRef: { name: 'late' } } });
+    expect(await app.waitForCondition('Available', 'Error')).toContain('DRPolicy "late" does not exist');
     const policy = { apiVersion: RAMEN_API, kind: 'DRPolicy' };
-    await stand.hub.create({
+    await env.hub.create({
       ...policy,
       metadata: { name: 'late' },
       spec: { drClusters: ['east', 'west'], schedulingInterval: '1m' },
     });
-    await app.restsOn('east');
-    await stand.hub.delete({ ...policy, name: 'late' });
+    await app.waitUntilIdleOn('east');
+    await env.hub.delete({ ...policy, name: 'late' });
     await app.test('west');
     await app.failOver('west');
-    await app.restsOn('west');
+    await app.waitUntilIdleOn('west');
     await app.remove();
     await poll(
-      () => stand.hub.get({ ...policy, name: 'late' }),
+      () => env.hub.get({ ...policy, name: 'late' }),
       (found) => found === undefined,
     );
   },
@@ -309,14 +311,14 @@ it.for([
 ] as const)(
   'rewrites a decision that is %s while the placement is idle and not polling [P3.8] [P11.1]',
   NIGHTLY,
-  async ([, decisions, seen]) => {
-    const app = await new Application(stand, 'edited').deploy();
-    await stand.hub.patch(
-      { ...app.key, ...KINDS.decision, name: 'app-decision-1' },
+  async ([, decisions, expected]) => {
+    const app = await new TestApplication(env, 'edited').deploy();
+    await env.hub.patch(
+      { ...app.key, ...SIM_KINDS.decision, name: 'app-decision-1' },
       { status: { decisions } },
       { kind: 'merge', subresource: 'status' },
     );
-    await app.event('DRPCDriftRepaired', `the decision is ${seen} and should be east`);
+    await app.waitForEvent('DRPCDriftRepaired', `the decision is ${expected} and should be east`);
     expect(await app.decisions()).toEqual(['east']);
     await app.remove();
   },

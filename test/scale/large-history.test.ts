@@ -1,8 +1,8 @@
 /** A stage history close to Temporal's size limit must be read in constant memory. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { canMeasure, resetPeak, usageOf } from '../../bench/lib/processes.js';
-import { historyPages } from '../../client/runs/history-pages.js';
-import { readStage } from '../../client/runs/stage-history.js';
+import { canMeasureUsage, resetPeak, readProcessUsage } from '../../bench/lib/processes.js';
+import { readHistoryPages } from '../../client/runs/history-pages.js';
+import { readStageHistory } from '../../client/runs/stage-history.js';
 import { stageWorkflowId } from '../../workflows/plan/contract.js';
 import { readEndpoints } from '../../local/endpoints.js';
 import { dataPaths } from '../../local/paths.js';
@@ -20,7 +20,7 @@ beforeAll(async () => {
 afterAll(() => stack.close());
 
 /** Reads the current PIDs of the bridge and the worker, which other tests may have restarted. */
-async function programs(): Promise<{ bridge: number; worker: number }> {
+async function readPids(): Promise<{ bridge: number; worker: number }> {
   const { bridge, worker } = (await readEndpoints(dataPaths(servers.dataDir).endpoints))?.pids ?? {};
   if (typeof bridge !== 'number' || typeof worker !== 'number')
     throw new Error('the bridge and the worker must be running');
@@ -31,7 +31,7 @@ it(
   'ends and reverts a run with a 45 MB stage history, with little memory growth in the bridge [S5.41] [S6.16]',
   { tags: ['nightly'] },
   async () => {
-    const { bridge, worker } = await programs();
+    const { bridge, worker } = await readPids();
     const manifest = `{apiVersion: v1, kind: ConfigMap, metadata: {name: made}}`;
     await stack.simplePlan('long', [
       { name: 'made', type: 'KubernetesResource', resource: { operation: 'Create', manifest } },
@@ -43,14 +43,14 @@ it(
     const stage = stack.temporal.workflow.getHandle(workflowId);
     // Stop the worker so that it does not spend resources on the signals.
     process.kill(worker, 'SIGSTOP');
-    let before: Awaited<ReturnType<typeof usageOf>> | undefined;
+    let before: Awaited<ReturnType<typeof readProcessUsage>> | undefined;
     try {
       const padding = 'x'.repeat(MIB);
       for (let count = 0; count < SIGNALS; count += 1) await stage.signal('nobody-listens', padding);
       const { historySize = 0 } = await stage.describe();
       expect(historySize).toBeGreaterThan(SIGNALS * MIB);
-      if (canMeasure) await resetPeak(bridge);
-      before = canMeasure ? await usageOf(bridge) : undefined;
+      if (canMeasureUsage) await resetPeak(bridge);
+      before = canMeasureUsage ? await readProcessUsage(bridge) : undefined;
       await stage.terminate('a test');
     } finally {
       process.kill(worker, 'SIGCONT');
@@ -58,13 +58,13 @@ it(
     const ended = await stack.ended(execution);
     expect(ended.status).toMatchObject({ phase: 'Failed' });
     expect(actionAt(ended, 0, 0, 1)).toMatchObject({ phase: 'Failed', reason: 'Interrupted' });
-    expect(await readStage(stack.temporal, { workflowId })).toMatchObject({
+    expect(await readStageHistory(stack.temporal, { workflowId })).toMatchObject({
       begun: [{ workflow: 0, action: 0 }],
       ended: [{ workflow: 0, action: 0, outcome: { phase: 'Succeeded' } }],
       unfinished: { actions: [], plans: [] },
     });
     let [pages, largest] = [0, 0];
-    for await (const events of historyPages(stack.temporal, { workflowId, newestFirst: true })) {
+    for await (const events of readHistoryPages(stack.temporal, { workflowId, newestFirst: true })) {
       const inputs = events.map(
         (event) => event.workflowExecutionSignaledEventAttributes?.input?.payloads?.[0],
       );
@@ -76,7 +76,7 @@ it(
     const reverted = await stack.ended(await stack.revert(ended));
     expect(reverted.status, reverted.status?.message).toMatchObject({ phase: 'Succeeded' });
     if (before === undefined) return;
-    const { peakMiB = 0 } = (await usageOf(bridge)) ?? {};
+    const { peakMiB = 0 } = (await readProcessUsage(bridge)) ?? {};
     // Garbage collection frees the pages after a few tens of MB, however large the history is.
     expect(peakMiB - before.rssMiB).toBeLessThan(100);
   },

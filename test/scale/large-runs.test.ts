@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import { historySizes } from '../support/history-sizes.js';
-import { ask } from '../admission/asking.js';
+import { submitObject } from '../admission/asking.js';
 import { condition, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
@@ -114,9 +114,9 @@ it('rejects a plan at admission if it is too large to run or revert, and reports
     name: `s-${index}`,
     workflows: [{ workflowRef: { name: 'long' } }],
   }));
-  const asked = await ask(stack.namespace, 'DRPlan', 'long', { stages });
-  expect(asked.status).toBe(403);
-  expect(asked.message).toMatch(
+  const response = await submitObject(stack.namespace, 'DRPlan', 'long', { stages });
+  expect(response.status).toBe(403);
+  expect(response.message).toMatch(
     /would need \d{4} KiB of input, but Temporal accepts at most 1984 KiB; split the plan/,
   );
 });

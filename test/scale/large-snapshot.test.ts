@@ -38,7 +38,7 @@ function noise(characters: number): string {
 const CONTENT = noise(60_000);
 
 /** Returns enough actions to reach the given size. Only the first one runs. */
-const actionsOf = (kib: number): Action[] =>
+const buildActions = (kib: number): Action[] =>
   Array.from({ length: Math.ceil(kib / 60) }, (_, index) => ({
     name: `part-${index}`,
     type: 'KubernetesResource',
@@ -70,7 +70,7 @@ it(
   'runs, reverts and reruns a plan while its stored parts stay unchanged, unowned and out of the logs [S5.7] [S5.19] [S6.15]',
   { tags: ['nightly'] },
   async () => {
-    await stack.simplePlan('noise', actionsOf(1020));
+    await stack.simplePlan('noise', buildActions(1020));
     const first = await run('noise');
     const stored = await revisions('noise');
     expect(stored.length).toBeGreaterThan(1);
@@ -100,7 +100,7 @@ it(
   'reuses parts that an earlier release stored with a different key order and an owner that is later deleted',
   { tags: ['nightly'] },
   async () => {
-    await stack.simplePlan('stored', actionsOf(300));
+    await stack.simplePlan('stored', buildActions(300));
     const gone = await run('stored');
     for (const { metadata, data = {} } of await revisions('stored')) {
       const { name, namespace = '', labels = {} } = metadata;
@@ -127,8 +127,8 @@ it(
 );
 
 it('removes a snapshot once no execution refers to it [S5.19]', { tags: ['nightly'] }, async () => {
-  await stack.simplePlan('left', actionsOf(1));
-  await stack.simplePlan('kept', actionsOf(1));
+  await stack.simplePlan('left', buildActions(1));
+  await stack.simplePlan('kept', buildActions(1));
   const execution = await run('left');
   await run('kept');
   expect(await revisions('left')).toHaveLength(1);

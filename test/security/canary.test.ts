@@ -120,7 +120,7 @@ afterAll(async () => {
 });
 
 /** Fails if the text contains the canary. The failure shows only a short excerpt of the preceding text. */
-function expectNone(where: string, text: string): void {
+function expectNoCanary(where: string, text: string): void {
   for (const form of FORMS) {
     const at = text.indexOf(form);
     const around = at === -1 ? '' : text.slice(Math.max(0, at - 200), at).replace(/\s+/g, ' ');
@@ -151,7 +151,7 @@ describe('a value from a Secret', () => {
       ['v1', 'ConfigMap'],
     ] as const) {
       const { items } = await stack.kube.list({ apiVersion, kind }, { namespace: stack.namespace });
-      expectNone(kind, JSON.stringify(items));
+      expectNoCanary(kind, JSON.stringify(items));
     }
     const { items } = await stack.kube.list(
       { apiVersion: 'v1', kind: 'Secret' },
@@ -166,12 +166,12 @@ describe('a value from a Secret', () => {
 
   it('appears in no log or metric [SEC9]', async () => {
     const logs = join(servers.dataDir, 'logs');
-    for (const file of await readdir(logs)) expectNone(file, await readFile(join(logs, file), 'utf8'));
+    for (const file of await readdir(logs)) expectNoCanary(file, await readFile(join(logs, file), 'utf8'));
     const { metrics } = servers.endpoints;
     for (const address of Object.values(metrics)) {
       if (address === null) continue;
       const url = address.includes('://') ? address : `http://${address}/metrics`;
-      expectNone('metrics', await (await request(url)).body.text());
+      expectNoCanary('metrics', await (await request(url)).body.text());
     }
   });
 
@@ -187,7 +187,7 @@ describe('a value from a Secret', () => {
           return bytes?.type === 'Buffer' ? Buffer.from(bytes.data ?? []).toString('latin1') : value;
         });
         expect(listed).toContain(workflowId);
-        expectNone('the list of runs', listed);
+        expectNoCanary('the list of runs', listed);
       }
       const name = executions[0]?.metadata.name ?? '';
       const reports = await Promise.all(
@@ -208,7 +208,7 @@ describe('a value from a Secret', () => {
         expect(text, args.join(' ')).toContain(
           args[0] === 'describe' || args[0] === 'logs' ? 'twice' : 'canary',
         );
-        expectNone(args.join(' '), text.replaceAll(stack.namespace, 'namespace'));
+        expectNoCanary(args.join(' '), text.replaceAll(stack.namespace, 'namespace'));
       }
     },
   );
@@ -218,7 +218,7 @@ describe('a value from a Secret', () => {
       const workflowId = execution.status?.temporal?.workflowId ?? '';
       const text = await historyTexts(stack.temporal, workflowId);
       expect(text).toContain('drPlanExecution');
-      expectNone('history', text);
+      expectNoCanary('history', text);
     }
   });
 });

@@ -156,8 +156,8 @@ describe('an installation with encryption', () => {
   });
 
   it('decodes payloads at the codec endpoint for users that RBAC authorizes', async () => {
-    const [sealed] = await sealedPayloads();
-    const ask = async (token?: string) => {
+    const [sealed] = await readEncryptedPayloads();
+    const decode = async (token?: string) => {
       const answer = await request(`${codecUrl}/decode`, {
         method: 'POST',
         body: JSON.stringify({ payloads: [sealed] }),
@@ -165,8 +165,8 @@ describe('an installation with encryption', () => {
       });
       return { status: answer.statusCode, text: await answer.body.text() };
     };
-    expect((await ask()).status).toBe(401);
-    expect((await ask('nonsense')).status).toBe(401);
+    expect((await decode()).status).toBe(401);
+    expect((await decode('nonsense')).status).toBe(401);
     await kube.create({
       apiVersion: 'v1',
       kind: 'ServiceAccount',
@@ -177,7 +177,7 @@ describe('an installation with encryption', () => {
       path: '/api/v1/namespaces/default/serviceaccounts/auditor/token',
       body: { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: {} },
     });
-    expect(await ask(token.status.token)).toMatchObject({
+    expect(await decode(token.status.token)).toMatchObject({
       status: 403,
       text: expect.stringContaining(
         '"system:serviceaccount:default:auditor" is not allowed to decode drplanexecutions',
@@ -197,7 +197,7 @@ describe('an installation with encryption', () => {
       subjects: [{ kind: 'ServiceAccount', name: 'auditor', namespace: 'default' }],
     });
     const allowed = await poll(
-      () => ask(token.status.token),
+      () => decode(token.status.token),
       ({ status }) => status === 200,
     );
     const { payloads } = JSON.parse(allowed.text) as { payloads: { data: string }[] };
@@ -223,7 +223,7 @@ describe('an installation with encryption', () => {
 });
 
 /** Returns the stage's input as the Web UI would send it to a codec. */
-async function sealedPayloads(): Promise<{ metadata: Record<string, string>; data: string }[]> {
+async function readEncryptedPayloads(): Promise<{ metadata: Record<string, string>; data: string }[]> {
   const connection = await Connection.connect({ address: result.endpoints.temporal });
   try {
     const client = new Client({ connection, namespace: result.endpoints.temporalNamespace });

@@ -17,17 +17,17 @@ import type { ActionTask } from '../../workflows/plan/contract-tasks.js';
 import { createAccount } from '../support/accounts.js';
 import { openAttacker } from '../support/attacker.js';
 import type { Attacker } from '../support/attacker.js';
-import type { Forged, Forgery } from '../support/forger.js';
+import type { ForgeryResult, Forgery } from '../support/forger.js';
 import { actionAt, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
 /** The number of random forgeries sent to the real worker. test/fuzz checks many more without a worker. */
 const FORGERIES = 300;
-const AT_ONCE = 100;
+const BATCH_SIZE = 100;
 /** A ConfigMap with this name must never exist. */
-const PLANTED = 'forged-by-temporal';
+const FORGED_NAME = 'forged-by-temporal';
 /** The ConfigMap that the genuine run creates. It is deleted before the forgeries start. */
-const TRUE = 'made-by-the-plan';
+const GENUINE_NAME = 'made-by-the-plan';
 
 let stack: Stack;
 let queues: ReturnType<typeof taskQueues>;
@@ -56,14 +56,19 @@ beforeAll(async () => {
       {
         name: 'make',
         type: 'KubernetesResource',
-        resource: { operation: 'Create', manifest: manifest(TRUE) },
+        resource: { operation: 'Create', manifest: manifest(GENUINE_NAME) },
       },
     ],
     { plan: { serviceAccountName: 'rich' } },
   );
   ended = await stack.ended(await stack.execute('sealed', { startDeadlineSeconds: 2 }));
   expect(ended.status).toMatchObject({ phase: 'Succeeded' });
-  await stack.kube.delete({ apiVersion: 'v1', kind: 'ConfigMap', namespace: stack.namespace, name: TRUE });
+  await stack.kube.delete({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    namespace: stack.namespace,
+    name: GENUINE_NAME,
+  });
   [input, stage] = await Promise.all([
     attacker.inputOf<RunInput>(idOf(ended)),
     attacker.inputOf<StageRunInput>(stageWorkflowId(idOf(ended), 0)),
@@ -88,19 +93,19 @@ const activity = (name: string, task: unknown, queue = queues.worker): Forgery =
 });
 
 /** Starts a Drover workflow and returns its result or failure. */
-const start = (type: string, workflowId: string, argument: unknown): Promise<Forged> =>
+const start = (type: string, workflowId: string, argument: unknown): Promise<ForgeryResult> =>
   attacker.start(type, { taskQueue: queues.worker, workflowId }, argument);
 
-async function nothingHappened(): Promise<void> {
-  expect(await find(PLANTED)).toBeUndefined();
-  expect(await find(TRUE)).toBeUndefined();
+async function expectNoEffect(): Promise<void> {
+  expect(await find(FORGED_NAME)).toBeUndefined();
+  expect(await find(GENUINE_NAME)).toBeUndefined();
   expect((await stack.get(ended)).status).toEqual(ended.status);
 }
 
 const copy = <T>(value: T): T => structuredClone(value);
 /** Replaces the name of the genuine run's ConfigMap with the forged name. */
-function withPlanted<T>(value: T): T {
-  return JSON.parse(JSON.stringify(value).replaceAll(TRUE, PLANTED)) as T;
+function withForgedName<T>(value: T): T {
+  return JSON.parse(JSON.stringify(value).replaceAll(GENUINE_NAME, FORGED_NAME)) as T;
 }
 const changed = (change: (forged: RunInput) => void, from = input): RunInput => {
   const forged = copy(from);
@@ -128,7 +133,7 @@ const taskOf = (more: Partial<ActionTask> = {}): ActionTask => {
     ...more,
   };
 };
-const sealless = ({ seal: _, workflowId: __, inputDigest: ___, ...run }: RunInput['run']) => run;
+const withoutSeal = ({ seal: _, workflowId: __, inputDigest: ___, ...run }: RunInput['run']) => run;
 
 /** Generates tasks in which one sealed field is changed or removed. */
 const forgeryOf = (task: ActionTask): fc.Arbitrary<ActionTask> => {
@@ -162,9 +167,9 @@ describe('[SEC15] a run', () => {
 
   it('without an execution does nothing, reports why, and waits until it is cancelled [S6.20]', async () => {
     const forged = changed((own) => {
-      own.run = { ...sealless(own.run), uid: randomUUID(), name: 'forged' };
+      own.run = { ...withoutSeal(own.run), uid: randomUUID(), name: 'forged' };
       own.startDeadline = '2099-01-01T00:00:00Z';
-    }, withPlanted(input));
+    }, withForgedName(input));
     const workflowId = `forged-${randomUUID()}`;
     const handle = await stack.temporal.workflow.start('drPlanExecution', {
       taskQueue: queues.worker,
@@ -184,7 +189,7 @@ describe('[SEC15] a run', () => {
     expect(seen[0]?.lastFailure?.applicationFailureInfo?.type).toBe('NotSealed');
     await handle.terminate();
     await own.terminate();
-    await nothingHappened();
+    await expectNoEffect();
   });
 
   it.each<[string, RegExp, (forged: RunInput) => void]>([
@@ -215,20 +220,20 @@ describe('[SEC15] a run', () => {
       failure: 'NotSealed',
       message: expect.stringMatching(message),
     });
-    await nothingHappened();
+    await expectNoEffect();
   });
 
   it('with another body does nothing', async () => {
-    const [forged] = await forgeFrom(idOf(ended), activity('kubernetesResource', withPlanted(taskOf())));
+    const [forged] = await forgeFrom(idOf(ended), activity('kubernetesResource', withForgedName(taskOf())));
     expect(forged).toMatchObject({ result: { phase: 'Failed', reason: 'NotSealed', effect: 'None' } });
-    await nothingHappened();
+    await expectNoEffect();
   });
 
   it('under another workflow ID does nothing', async () => {
     expect(await start('drPlanExecution', `forged-${randomUUID()}`, input)).toMatchObject({
       failure: 'NotSealed',
     });
-    await nothingHappened();
+    await expectNoEffect();
   });
 
   it('that is replayed after its start deadline does nothing', async () => {
@@ -236,7 +241,7 @@ describe('[SEC15] a run', () => {
     expect(await start('drPlanExecution', idOf(ended), input)).toMatchObject({
       result: { phase: 'Failed', reason: 'StartDeadlineExceeded' },
     });
-    await nothingHappened();
+    await expectNoEffect();
   });
 });
 
@@ -251,7 +256,7 @@ describe('[SEC15] a stage', () => {
     expect(await start('drStageRollback', `${idOf(ended)}/r0`, { run, undo, mirror, bounds })).toMatchObject({
       failure: 'NotSealed',
     });
-    await nothingHappened();
+    await expectNoEffect();
   });
 
   it('fails immediately with another run as its parent, and does nothing with modified actions', async () => {
@@ -265,13 +270,16 @@ describe('[SEC15] a stage', () => {
     const other = `forged-${randomUUID()}`;
     const [stranger] = await forgeFrom(other, child(`${other}/s0`, stage));
     expect(stranger).toMatchObject({ failure: 'NotSealed' });
-    const [forged] = await forgeFrom(idOf(ended), child(stageWorkflowId(idOf(ended), 0), withPlanted(stage)));
+    const [forged] = await forgeFrom(
+      idOf(ended),
+      child(stageWorkflowId(idOf(ended), 0), withForgedName(stage)),
+    );
     expect(forged).toMatchObject({
       result: {
         status: { workflowExecutions: [{ actionStatuses: [{ phase: 'Failed', reason: 'NotSealed' }] }] },
       },
     });
-    await nothingHappened();
+    await expectNoEffect();
   });
 });
 
@@ -295,7 +303,7 @@ describe('[SEC15] an activity', () => {
       })
       .then((result: unknown) => ({ result }));
     expect(alone).toMatchObject(notSealed);
-    await nothingHappened();
+    await expectNoEffect();
   });
 
   it('of a genuine run does nothing if any part of it is modified', async () => {
@@ -323,45 +331,45 @@ describe('[SEC15] an activity', () => {
       ],
       ['no body seal', taskOf({ seals: {} })],
     ];
-    const told = await forgeFrom(
+    const results = await forgeFrom(
       idOf(ended),
       ...parts.map(([, task]) => activity('kubernetesResource', task)),
     );
-    told.forEach((forged, index) => {
+    results.forEach((forged, index) => {
       expect(forged, parts[index]?.[0]).toMatchObject(notSealed);
     });
     // The other activities of an action.
     const others = await forgeFrom(
       idOf(ended),
-      activity('capture', withPlanted(taskOf())),
-      activity('settle', withPlanted(taskOf())),
+      activity('capture', withForgedName(taskOf())),
+      activity('settle', withForgedName(taskOf())),
       activity('cleanUp', { ...taskOf(), moment: 'after', made: { created } }),
-      activity('cleanUp', { ...withPlanted(taskOf()), moment: 'before' }),
-      activity('decide', withPlanted(taskOf()), queues.urgent),
-      activity('targets', withPlanted(taskOf({ type: 'Subscription' })), queues.urgent),
-      activity('http', withPlanted(taskOf())),
+      activity('cleanUp', { ...withForgedName(taskOf()), moment: 'before' }),
+      activity('decide', withForgedName(taskOf()), queues.urgent),
+      activity('targets', withForgedName(taskOf({ type: 'Subscription' })), queues.urgent),
+      activity('http', withForgedName(taskOf())),
     );
     for (const forged of others) {
       expect(forged).toMatchObject({ result: expect.objectContaining({ reason: 'NotSealed' }) });
     }
     expect((await find('victim'))?.metadata.uid).toBe(victim.metadata.uid);
-    await nothingHappened();
+    await expectNoEffect();
   });
 
   it('with a random modification does nothing', async () => {
     const random = fc.sample(forgeryOf(taskOf()), { numRuns: FORGERIES, seed: 17 });
-    for (let from = 0; from < random.length; from += AT_ONCE) {
-      const told = await forgeFrom(
+    for (let from = 0; from < random.length; from += BATCH_SIZE) {
+      const results = await forgeFrom(
         idOf(ended),
-        ...random.slice(from, from + AT_ONCE).map((task) => activity('kubernetesResource', task)),
+        ...random.slice(from, from + BATCH_SIZE).map((task) => activity('kubernetesResource', task)),
       );
-      told.forEach((forged, index) => {
+      results.forEach((forged, index) => {
         expect(forged, JSON.stringify(random[from + index])).not.toMatchObject({
           result: { phase: 'Succeeded' },
         });
       });
     }
-    await nothingHappened();
+    await expectNoEffect();
   });
 
   it('of the bridge does nothing for a caller that it cannot authenticate', async () => {
@@ -387,7 +395,7 @@ describe('[SEC15] an activity', () => {
       activity('unfinished', { workflowId: 'dr/somebody/else/s0', run }, queues.bridge),
     );
     expect([forged, foreign]).toMatchObject([{ failure: 'NotSealed' }, { failure: 'NotSealed' }]);
-    await nothingHappened();
+    await expectNoEffect();
   });
 });
 
@@ -412,11 +420,11 @@ describe('[SEC15] an approval', () => {
     const { seal = '' } = input.run;
     for (const forged of [answer, { ...answer, verified: false }, { ...answer, seal }])
       await handle.signal('answer', forged);
-    const told = await stack.until(
+    const reported = await stack.until(
       execution,
       (now) => actionAt(now, 0, 0, 0)?.message?.includes('not counted') === true,
     );
-    expect(actionAt(told, 0, 0, 0)).toMatchObject({
+    expect(actionAt(reported, 0, 0, 0)).toMatchObject({
       phase: 'Running',
       message: expect.stringContaining('this answer was not sent by the bridge'),
     });

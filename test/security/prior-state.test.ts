@@ -13,8 +13,8 @@ import { priorSecretName } from '../../api/plan/naming.js';
 import { createSealer, newSealKey, parseSealKeys } from '../../api/core/seal.js';
 import type { Sealer } from '../../api/core/seal.js';
 import type { KubeObject } from '../../kube/object.js';
-import { openBench } from '../support/attempts.js';
-import type { Bench } from '../support/attempts.js';
+import { openActionTestEnvironment } from '../support/attempts.js';
+import type { ActionTestEnvironment } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
 import { actionAt, condition, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
@@ -23,14 +23,14 @@ const entries = [1, 2].map((second): [string, string] => {
   const { id, value } = newSealKey(new Date(Date.UTC(2026, 0, 1, 0, 0, second)));
   return [id, value];
 });
-const sealerOf = (...ring: typeof entries): Sealer => {
-  const keys = parseSealKeys(Object.fromEntries(ring));
-  return createSealer({ current: () => keys, again: () => Promise.resolve(keys) });
+const sealerOf = (...keyring: typeof entries): Sealer => {
+  const keys = parseSealKeys(Object.fromEntries(keyring));
+  return createSealer({ current: () => keys, reload: () => Promise.resolve(keys) });
 };
 const [first, second] = entries as [[string, string], [string, string]];
 
 const inBase64 = (value: unknown): string => Buffer.from(canonicalJson(value)).toString('base64');
-const planted = (name: string): PriorDocument[] => [
+const priorDocuments = (name: string): PriorDocument[] => [
   {
     key: { apiVersion: 'v1', kind: 'ConfigMap', name },
     operation: 'Delete',
@@ -69,7 +69,9 @@ describe('[SEC16] a forged prior-state Secret [S3.18]', () => {
         ownerReferences: [{ apiVersion: API_VERSION, kind: 'DRPlanExecution', name, uid }],
       },
       data: {
-        'prior.json': inBase64(planted('planted').map((one) => ({ ...one, key: { ...one.key, namespace } }))),
+        'prior.json': inBase64(
+          priorDocuments('planted').map((one) => ({ ...one, key: { ...one.key, namespace } })),
+        ),
       },
     });
     const ended = await stack.ended(execution);
@@ -84,39 +86,44 @@ describe('[SEC16] a forged prior-state Secret [S3.18]', () => {
 });
 
 describe('[SEC16] the stored prior state [S3.18]', () => {
-  let bench: Bench;
+  let testEnv: ActionTestEnvironment;
   let last = 0;
   beforeAll(async () => {
-    bench = await openBench(servers.kubeconfig);
+    testEnv = await openActionTestEnvironment(servers.kubeconfig);
     store = storeOf(sealerOf(first));
   });
-  afterAll(() => bench.close());
+  afterAll(() => testEnv.close());
 
-  const storeOf = (sealer: Sealer): PriorStore => createPriorStore({ kube: bench.kube, sealer });
+  const storeOf = (sealer: Sealer): PriorStore => createPriorStore({ kube: testEnv.kube, sealer });
   let store: PriorStore;
   const nextOwner = (): PriorOwner => ({
-    namespace: bench.namespace,
-    execution: { name: bench.run.name, uid: bench.run.uid },
+    namespace: testEnv.namespace,
+    execution: { name: testEnv.run.name, uid: testEnv.run.uid },
     at: { stage: 0, workflow: 0, action: (last += 1) },
   });
-  const secretOf = (name: string) => ({ apiVersion: 'v1', kind: 'Secret', namespace: bench.namespace, name });
+  const secretOf = (name: string) => ({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    namespace: testEnv.namespace,
+    name,
+  });
   const once = { isRepeated: false };
   const sealed = { byDigest: false };
   const undo = { byDigest: true };
   const forged = { ok: false, reason: 'PriorStateForged' };
 
-  async function recorded(owner: PriorOwner, documents = planted('true')) {
+  async function recorded(owner: PriorOwner, documents = priorDocuments('true')) {
     const result = await store.record(owner, documents, once);
     if (!result.ok) throw new Error(result.message);
     return result.prior;
   }
   /** Writes an unsealed Secret, as an earlier release or an attacker would. */
   async function put(owner: PriorOwner, name: string, documents: PriorDocument[], after?: unknown) {
-    await bench.kube.create({
+    await testEnv.kube.create({
       ...secretOf(name),
       metadata: {
         name,
-        namespace: bench.namespace,
+        namespace: testEnv.namespace,
         ownerReferences: [{ apiVersion: API_VERSION, kind: 'DRPlanExecution', ...owner.execution }],
       },
       data: {
@@ -127,18 +134,25 @@ describe('[SEC16] the stored prior state [S3.18]', () => {
     const digest = createHash('sha256').update(canonicalJson(documents)).digest('hex');
     return { name, key: 'prior.json', digest };
   }
-  const earlierName = ({ execution, at }: PriorOwner): string =>
+  const legacyName = ({ execution, at }: PriorOwner): string =>
     priorSecretName({ executionName: execution.name, uid: execution.uid, at });
 
   it('is reused by a repeated capture, even after a key rotation', async () => {
     const owner = nextOwner();
     const prior = await recorded(owner);
-    expect(await store.record(owner, planted('later'), once)).toEqual({ ok: true, prior });
+    expect(await store.record(owner, priorDocuments('later'), once)).toEqual({ ok: true, prior });
     const after = storeOf(sealerOf(first, second));
-    expect(await after.record(owner, planted('later'), { isRepeated: true })).toEqual({ ok: true, prior });
-    expect(await after.find(owner, prior, sealed)).toMatchObject({ state: { documents: planted('true') } });
+    expect(await after.record(owner, priorDocuments('later'), { isRepeated: true })).toEqual({
+      ok: true,
+      prior,
+    });
+    expect(await after.find(owner, prior, sealed)).toMatchObject({
+      state: { documents: priorDocuments('true') },
+    });
     // A run that ended without reporting has no reference.
-    expect(await after.find(owner, undefined, undo)).toMatchObject({ state: { documents: planted('true') } });
+    expect(await after.find(owner, undefined, undo)).toMatchObject({
+      state: { documents: priorDocuments('true') },
+    });
   });
 
   it('belongs to one action of one run', async () => {
@@ -156,46 +170,50 @@ describe('[SEC16] the stored prior state [S3.18]', () => {
   it('is rejected if another client created the Secret first', async () => {
     const owner = nextOwner();
     const [digits] = sealerOf(first).digits({ uid: owner.execution.uid, at: owner.at });
-    await put(owner, `${earlierName(owner)}-${digits}`, planted('planted'));
-    expect(await store.record(owner, planted('true'), once)).toMatchObject(forged);
+    await put(owner, `${legacyName(owner)}-${digits}`, priorDocuments('planted'));
+    expect(await store.record(owner, priorDocuments('true'), once)).toMatchObject(forged);
     expect(await store.find(owner, undefined, undo)).toMatchObject(forged);
   });
 
   it('is rejected if it was modified', async () => {
     const owner = nextOwner();
     const prior = await recorded(owner);
-    const data = { 'prior.json': inBase64(planted('planted')) };
-    await bench.kube.patch(secretOf(prior.name), { data }, { kind: 'merge' });
+    const data = { 'prior.json': inBase64(priorDocuments('planted')) };
+    await testEnv.kube.patch(secretOf(prior.name), { data }, { kind: 'merge' });
     for (const how of [sealed, undo]) expect(await store.find(owner, prior, how)).toMatchObject(forged);
     expect(await store.find(owner, undefined, undo)).toMatchObject(forged);
     // Data that was sealed for another action is rejected too.
     const other = nextOwner();
-    const foreign = await recorded(other, planted('planted'));
-    const { data: strange } = (await bench.kube.get<{ data: object }>(secretOf(foreign.name))) ?? {};
-    await bench.kube.patch(secretOf(prior.name), { data: strange }, { kind: 'merge' });
+    const foreign = await recorded(other, priorDocuments('planted'));
+    const { data: foreignData } = (await testEnv.kube.get<{ data: object }>(secretOf(foreign.name))) ?? {};
+    await testEnv.kube.patch(secretOf(prior.name), { data: foreignData }, { kind: 'merge' });
     expect(await store.find(owner, prior, undo)).toMatchObject(forged);
   });
 
   it('is rejected if the recorded state after the action was modified', async () => {
     const owner = nextOwner();
     const prior = await recorded(owner);
-    const after = planted('after').map(({ key, object }) => ({ key, object }));
+    const after = priorDocuments('after').map(({ key, object }) => ({ key, object }));
     await store.addAfter(owner, prior, after);
     expect(await store.find(owner, prior, undo)).toMatchObject({ state: { after } });
-    await bench.kube.patch(secretOf(prior.name), { data: { 'after.json': inBase64([]) } }, { kind: 'merge' });
+    await testEnv.kube.patch(
+      secretOf(prior.name),
+      { data: { 'after.json': inBase64([]) } },
+      { kind: 'merge' },
+    );
     expect(await store.find(owner, prior, undo)).toMatchObject(forged);
-    await bench.kube.patch(secretOf(prior.name), { data: { 'after.seal': null } }, { kind: 'merge' });
+    await testEnv.kube.patch(secretOf(prior.name), { data: { 'after.seal': null } }, { kind: 'merge' });
     expect(await store.find(owner, prior, undo)).toMatchObject(forged);
   });
 
   it("is restored using the run's digest after its key is removed", async () => {
     const owner = nextOwner();
     const prior = await recorded(owner);
-    const after = planted('after').map(({ key, object }) => ({ key, object }));
+    const after = priorDocuments('after').map(({ key, object }) => ({ key, object }));
     await store.addAfter(owner, prior, after);
     const later = storeOf(sealerOf(second));
     expect(await later.find(owner, prior, undo)).toMatchObject({
-      state: { documents: planted('true'), after },
+      state: { documents: priorDocuments('true'), after },
     });
     // A running action waits for the key. Without a digest, the data cannot be verified.
     await expect(later.find(owner, prior, sealed)).rejects.toMatchObject({ reason: 'SealKeyUnknown' });
@@ -208,10 +226,10 @@ describe('[SEC16] the stored prior state [S3.18]', () => {
 
   it('from an earlier release is restored only with a matching digest', async () => {
     const owner = nextOwner();
-    const after = planted('after').map(({ key, object }) => ({ key, object }));
-    const prior = await put(owner, earlierName(owner), planted('true'), after);
+    const after = priorDocuments('after').map(({ key, object }) => ({ key, object }));
+    const prior = await put(owner, legacyName(owner), priorDocuments('true'), after);
     expect(await store.find(owner, prior, undo)).toMatchObject({
-      state: { documents: planted('true'), after },
+      state: { documents: priorDocuments('true'), after },
     });
     expect(await store.find(owner, { ...prior, digest: 'other' }, undo)).toMatchObject(forged);
     expect(await store.find(owner, prior, sealed)).toMatchObject(forged);

@@ -1,7 +1,7 @@
 /** Creating, waiting for and updating the seal keyring on a real cluster. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { newSealKey, parseSealKeys } from '../../api/core/seal.js';
-import { SEAL_SECRET, sealSecret } from '../../kube/seal-secret.js';
+import { SEAL_SECRET, createSealSecretReader } from '../../kube/seal-secret.js';
 import { openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
@@ -12,7 +12,7 @@ beforeAll(async () => {
 afterAll(() => stack.close());
 
 const source = (make: boolean, namespace = stack.namespace) =>
-  sealSecret({ kube: stack.kube, namespace, make });
+  createSealSecretReader({ kube: stack.kube, namespace, createIfMissing: make });
 
 it('creates one keyring when several bridges race, and makes a worker wait for it', async () => {
   await expect(source(false)()).rejects.toThrow(/drover-seal.*does not exist; the bridge creates it/);

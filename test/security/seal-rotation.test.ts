@@ -10,7 +10,7 @@ import { taskQueues } from '../../workflows/core/contract.js';
 import type { RunIdentity } from '../../workflows/plan/contract.js';
 import { openAttacker } from '../support/attacker.js';
 import type { Attacker } from '../support/attacker.js';
-import { sealRun, stackRingFile } from '../support/seals.js';
+import { sealRun, stackKeyringFile } from '../support/seals.js';
 import { actionAt, condition, http, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { startRecorder } from '../support/recorder.js';
@@ -18,17 +18,17 @@ import type { Recorder } from '../support/recorder.js';
 
 let stack: Stack;
 let recorder: Recorder;
-let outside: Attacker;
+let attacker: Attacker;
 let queues: ReturnType<typeof taskQueues>;
 /** The keyring that the stack started with. */
-let first: Record<string, string>;
-let made = 0;
+let initialKeys: Record<string, string>;
+let keyCount = 0;
 
 beforeAll(async () => {
   [stack, recorder] = await Promise.all([openStack('rotation'), startRecorder()]);
   queues = taskQueues(clusterId(await readClusterUid(stack.kube)));
-  outside = await openAttacker(stack.temporal);
-  first = JSON.parse(await readFile(stackRingFile(), 'utf8')) as Record<string, string>;
+  attacker = await openAttacker(stack.temporal);
+  initialKeys = JSON.parse(await readFile(stackKeyringFile(), 'utf8')) as Record<string, string>;
   // The middle action waits for an approval.
   const wait: Action = {
     name: 'wait',
@@ -43,25 +43,25 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   // Restore the initial keys, which other tests' runs may be sealed with.
-  if (first !== undefined) await addKeys(first);
-  await outside?.close();
+  if (initialKeys !== undefined) await addKeys(initialKeys);
+  await attacker?.close();
   await recorder.close();
   await stack.close();
 });
 
 const keyIdOf = ({ status }: DRPlanExecution): string => status?.temporal?.sealKey ?? '';
 const read = async (): Promise<Record<string, string>> =>
-  JSON.parse(await readFile(stackRingFile(), 'utf8')) as Record<string, string>;
+  JSON.parse(await readFile(stackKeyringFile(), 'utf8')) as Record<string, string>;
 
 async function write(keys: Record<string, string>): Promise<void> {
-  await writeFile(`${stackRingFile()}.new`, JSON.stringify(keys), { mode: 0o600 });
-  await rename(`${stackRingFile()}.new`, stackRingFile());
+  await writeFile(`${stackKeyringFile()}.new`, JSON.stringify(keys), { mode: 0o600 });
+  await rename(`${stackKeyringFile()}.new`, stackKeyringFile());
 }
 const addKeys = async (keys: Record<string, string>): Promise<void> => write({ ...(await read()), ...keys });
 
 /** Generates a key that is newer than all earlier ones. */
 function nextKey(): Record<string, string> {
-  const { id, value } = newSealKey(new Date(Date.now() + (made += 1) * 1000));
+  const { id, value } = newSealKey(new Date(Date.now() + (keyCount += 1) * 1000));
   return { [id]: value };
 }
 
@@ -69,9 +69,9 @@ function nextKey(): Record<string, string> {
  * Sends the bridge and worker a payload sealed with the key, so that they reload the keyring now instead of within 30
  * s.
  */
-async function meet(key: Record<string, string>): Promise<void> {
+async function forceKeyringReload(key: Record<string, string>): Promise<void> {
   const keys = parseSealKeys(key);
-  const sealer = createSealer({ current: () => keys, again: () => Promise.resolve(keys) });
+  const sealer = createSealer({ current: () => keys, reload: () => Promise.resolve(keys) });
   const workflowId = `met-${randomUUID()}`;
   const identity: RunIdentity = {
     cluster: 'c',
@@ -85,8 +85,8 @@ async function meet(key: Record<string, string>): Promise<void> {
   };
   const run = sealRun(sealer, identity, workflowId);
   const evaluate = { run, stage: 0, expression: 'true', params: {}, phases: {} };
-  const ask = () =>
-    outside.forgeFrom(
+  const probe = () =>
+    attacker.forgeFrom(
       workflowId,
       {
         kind: 'activity',
@@ -98,12 +98,12 @@ async function meet(key: Record<string, string>): Promise<void> {
     );
   // Retry, because a component reloads its keyring at most once per second.
   await expect
-    .poll(ask, { interval: 500, timeout: 60_000 })
+    .poll(probe, { interval: 500, timeout: 60_000 })
     .toMatchObject([expect.toSatisfy((answer: object) => 'result' in answer), { result: { value: true } }]);
 }
 
 /** Starts a run whose first HTTP call blocks until the recorder releases `/NAME`. */
-async function beginHeld(name: string): Promise<DRPlanExecution> {
+async function startHeldRun(name: string): Promise<DRPlanExecution> {
   await stack.simplePlan(name, [
     http('held', `${recorder.url}/${name}?held`),
     http('after', `${recorder.url}/after`),
@@ -114,10 +114,10 @@ async function beginHeld(name: string): Promise<DRPlanExecution> {
 }
 
 it('seals new runs with a new key, while runs under the old key finish and can be reverted', async () => {
-  const old = await beginHeld('rotated');
+  const old = await startHeldRun('rotated');
   const next = nextKey();
   await addKeys(next);
-  await meet(next);
+  await forceKeyringReload(next);
   const fresh = await stack.ended(await stack.execute('long').then(stopAtApproval));
   expect(keyIdOf(fresh)).toBe(Object.keys(next)[0]);
   expect(keyIdOf(old)).not.toBe(keyIdOf(fresh));
@@ -128,13 +128,13 @@ it('seals new runs with a new key, while runs under the old key finish and can b
 });
 
 it('stalls a run whose key was removed, reports why, and resumes when the key is restored', async () => {
-  const execution = await beginHeld('keyless');
+  const execution = await startHeldRun('keyless');
   const all = await read();
   const id = keyIdOf(execution);
   const next = nextKey();
   const { [id]: taken = '', ...rest } = { ...all, ...next };
   await write(rest);
-  await meet(next);
+  await forceKeyringReload(next);
   const calls = recorder.requests.length;
   recorder.release('/keyless');
   const shown = await stack.until(

@@ -46,7 +46,7 @@ afterAll(async () => {
   await stack.close();
 });
 
-async function running(
+async function startRun(
   plan: string,
 ): Promise<{ execution: DRPlanExecution; runId: string; input: RunInput }> {
   const execution = await stack.until(
@@ -56,7 +56,12 @@ async function running(
   const runId = execution.status?.temporal?.workflowId ?? '';
   return { execution, runId, input: await attacker.inputOf<RunInput>(runId) };
 }
-const asked = (name: string, input: unknown): Forgery => ({ kind: 'activity', queue: bridge, name, input });
+const bridgeActivity = (name: string, input: unknown): Forgery => ({
+  kind: 'activity',
+  queue: bridge,
+  name,
+  input,
+});
 const forgedStage = {
   name: 'two',
   phase: 'Succeeded',
@@ -72,7 +77,7 @@ const isForged = (execution: DRPlanExecution): boolean => JSON.stringify(executi
 
 describe("[SEC15] a workflow under one of a run's unused IDs", () => {
   it('cannot update the status, finish the run or release the plan', async () => {
-    const { execution, runId, input } = await running('spoken');
+    const { execution, runId, input } = await startRun('spoken');
     const { run } = input;
     const object = { namespace: run.namespace, name: run.name, uid: run.uid };
     const envelope = (speaker: string, update: object) => ({
@@ -94,14 +99,14 @@ describe("[SEC15] a workflow under one of a run's unused IDs", () => {
     const moved = { stages: [{ index: 1, status: forgedStage }], message: 'forged' };
     for (const id of ['s1', 'r1', 's0/settle', 'r0/settle']) {
       const stage = id.slice(1, 2);
-      const told = await attacker.forgeFrom(
+      const results = await attacker.forgeFrom(
         `${runId}/${id}`,
-        asked('mirror', envelope(`s${stage}`, moved)),
-        asked('mirror', { run, from: Number(stage), sequence: 1e9, ...moved }),
-        asked('finish', envelope(`s${stage}`, end)),
-        asked('finish', { run, from: Number(stage), sequence: 1e9, ...end }),
+        bridgeActivity('mirror', envelope(`s${stage}`, moved)),
+        bridgeActivity('mirror', { run, from: Number(stage), sequence: 1e9, ...moved }),
+        bridgeActivity('finish', envelope(`s${stage}`, end)),
+        bridgeActivity('finish', { run, from: Number(stage), sequence: 1e9, ...end }),
       );
-      for (const [index, forged] of told.entries())
+      for (const [index, forged] of results.entries())
         expect.soft(forged, `${id} ${index}`).toMatchObject({ failure: 'NotSealed' });
     }
     const now = await stack.get(execution);
@@ -113,9 +118,9 @@ describe("[SEC15] a workflow under one of a run's unused IDs", () => {
   });
 
   it('is not mistaken for a stage of a terminated run', async () => {
-    const { execution, runId } = await running('ended');
+    const { execution, runId } = await startRun('ended');
     await stack.temporal.workflow.getHandle(runId).terminate('an attacker');
-    await attacker.sayFrom(`${runId}/s1`, { status: forgedStage });
+    await attacker.completeAs(`${runId}/s1`, { status: forgedStage });
     const ended = await stack.ended(execution);
     expect(ended.status).toMatchObject({
       phase: 'Failed',
@@ -125,7 +130,7 @@ describe("[SEC15] a workflow under one of a run's unused IDs", () => {
   });
 
   it('is not followed in place of a terminated run', async () => {
-    const { execution, runId, input } = await running('replaced');
+    const { execution, runId, input } = await startRun('replaced');
     await stack.temporal.workflow.getHandle(runId).terminate('an attacker');
     const end = {
       run: input.run,
@@ -137,13 +142,13 @@ describe("[SEC15] a workflow under one of a run's unused IDs", () => {
       completionTime: '2026-01-01T00:00:00Z',
       stages: [],
     };
-    const told = await attacker.forgeFrom(
+    const results = await attacker.forgeFrom(
       runId,
-      asked('finish', end),
-      asked('mirror', { run: input.run, from: 'run', sequence: 1e9, stages: [], message: 'forged' }),
+      bridgeActivity('finish', end),
+      bridgeActivity('mirror', { run: input.run, from: 'run', sequence: 1e9, stages: [], message: 'forged' }),
     );
-    for (const forged of told) expect.soft(forged).toMatchObject({ failure: 'NotSealed' });
-    await attacker.sayFrom(runId, { phase: 'Succeeded', reason: 'Forged', message: 'forged' });
+    for (const forged of results) expect.soft(forged).toMatchObject({ failure: 'NotSealed' });
+    await attacker.completeAs(runId, { phase: 'Succeeded', reason: 'Forged', message: 'forged' });
     const ended = await stack.ended(execution);
     expect(ended.status?.phase).toBe('Failed');
     expect(isForged(ended)).toBe(false);

@@ -80,7 +80,7 @@ const readWorkflow = async (file: string): Promise<Workflow> =>
   parse(await readFile(join(WORKFLOWS, file), 'utf8')) as Workflow;
 const stepsOf = ({ jobs }: Workflow) => Object.values(jobs).flatMap(({ steps }) => steps);
 /** Returns one string per step: the action without its version, or the command. */
-const doings = (workflow: Workflow): string[] =>
+const stepCommands = (workflow: Workflow): string[] =>
   stepsOf(workflow).map(({ uses, run: command }) => uses?.split('@', 1)[0] ?? command ?? '');
 
 describe('workflows', () => {
@@ -101,17 +101,17 @@ describe('workflows', () => {
           expect(options, file).toMatchObject({ 'persist-credentials': false });
       }
       // Untrusted input must not be interpolated into a command.
-      expect(doings(workflow).join('\n')).not.toMatch(/\$\{\{\s*github\.(event|head_ref|actor)/);
+      expect(stepCommands(workflow).join('\n')).not.toMatch(/\$\{\{\s*github\.(event|head_ref|actor)/);
     }
     expect(files).toEqual(expect.arrayContaining(['ci.yaml', 'release.yaml']));
   });
 
   it('check for known vulnerabilities in CI and before a release [SEC14]', async () => {
     for (const file of ['ci.yaml', 'release.yaml']) {
-      expect(doings(await readWorkflow(file)), file).toContain('npm run audit');
+      expect(stepCommands(await readWorkflow(file)), file).toContain('npm run audit');
     }
     const ci = await readWorkflow('ci.yaml');
-    expect(doings(ci)).toEqual(
+    expect(stepCommands(ci)).toEqual(
       expect.arrayContaining(['npm audit signatures', 'github/codeql-action/analyze']),
     );
     // A scheduled run finds new vulnerabilities even without a commit.
@@ -125,9 +125,9 @@ describe('workflows', () => {
 
   it('release an image with an SBOM, provenance and a keyless signature [SEC14]', async () => {
     const release = await readWorkflow('release.yaml');
-    const done = doings(release);
+    const commands = stepCommands(release);
     const isImage = (command: string): boolean => command.includes('docker buildx bake');
-    expect(done.find(isImage)).toContain('--file deploy/docker-bake.hcl --push');
+    expect(commands.find(isImage)).toContain('--file deploy/docker-bake.hcl --push');
     const bake = await readFile('deploy/docker-bake.hcl', 'utf8');
     expect(bake).toMatch(/^ +attest = \["type=sbom", "type=provenance,mode=max"\]$/m);
     expect(bake).toMatch(/^ +platforms +=.*"linux\/amd64", "linux\/arm64"/m);
@@ -137,10 +137,10 @@ describe('workflows', () => {
       expect(String(step?.with?.['subject-digest'])).toContain('.outputs.digest');
     }
     // The audit runs first, so that nothing with a known vulnerability is built.
-    expect(done.indexOf('npm run audit')).toBeLessThan(done.findIndex(isImage));
-    expect(done.indexOf('npm ci')).toBeLessThan(done.indexOf('npm run audit'));
-    const isMade = (command: string): boolean => command.includes('npm run release -- ');
-    expect(done.indexOf('npm run audit')).toBeLessThan(done.findIndex(isMade));
+    expect(commands.indexOf('npm run audit')).toBeLessThan(commands.findIndex(isImage));
+    expect(commands.indexOf('npm ci')).toBeLessThan(commands.indexOf('npm run audit'));
+    const isRelease = (command: string): boolean => command.includes('npm run release -- ');
+    expect(commands.indexOf('npm run audit')).toBeLessThan(commands.findIndex(isRelease));
     expect(
       stepsOf(release).some(({ with: options }) => options?.['subject-checksums'] === 'release/SHA256SUMS'),
     ).toBe(true);

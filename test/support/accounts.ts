@@ -1,7 +1,7 @@
 /** Creates service accounts and grants permissions for authorization tests. */
 import type { KubeClient } from '../../kube/client.js';
 
-export interface Rule {
+export interface RbacRule {
   apiGroups: string[];
   resources: string[];
   resourceNames?: string[];
@@ -14,7 +14,7 @@ const GROUP = 'rbac.authorization.k8s.io';
 export async function createAccount(
   kube: KubeClient,
   { namespace, name }: { namespace: string; name: string },
-  rules: Rule[],
+  rules: RbacRule[],
 ): Promise<void> {
   await kube.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name } });
   await grant(kube, { namespace, name: `account-${name}` }, rules, {
@@ -28,7 +28,7 @@ export async function createAccount(
 export async function grant(
   kube: KubeClient,
   { namespace, name }: { namespace: string; name: string },
-  rules: Rule[],
+  rules: RbacRule[],
   subject: { kind: 'User' | 'Group' | 'ServiceAccount'; name: string; namespace?: string },
 ): Promise<void> {
   const metadata = { namespace, name };

@@ -4,20 +4,24 @@ import { fileURLToPath } from 'node:url';
 import { bundleWorkflowCode, DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker';
 import type { Client } from '@temporalio/client';
 import { compressingConverter } from '../../runtime/compression.js';
-import type { Forged, Forgery, forge, say } from './forger.js';
+import type { ForgeryResult, Forgery, forge, say } from './forger.js';
 import { servers } from './servers.js';
 
 export interface Attacker {
   /** Schedules the forgeries from the attacker's own workflow, started under this ID. */
-  forgeFrom(workflowId: string, ...forgeries: Forgery[]): Promise<Forged[]>;
+  forgeFrom(workflowId: string, ...forgeries: Forgery[]): Promise<ForgeryResult[]>;
   /** Like `forgeFrom`, but the workflow uses the name of a Drover workflow type. */
-  forgeAs(as: { type: 'drPlacement'; workflowId: string }, ...forgeries: Forgery[]): Promise<Forged[]>;
+  forgeAs(as: { type: 'drPlacement'; workflowId: string }, ...forgeries: Forgery[]): Promise<ForgeryResult[]>;
   /** Starts a workflow under this ID that completes immediately with the given result. */
-  sayFrom(workflowId: string, result: unknown): Promise<void>;
+  completeAs(workflowId: string, result: unknown): Promise<void>;
   /** Occupies a workflow ID indefinitely with a workflow that no worker runs. */
-  take(workflowId: string): Promise<void>;
+  occupy(workflowId: string): Promise<void>;
   /** Starts a workflow that another worker runs, and returns its result or failure. */
-  start(type: string, at: { taskQueue: string; workflowId: string }, argument: unknown): Promise<Forged>;
+  start(
+    type: string,
+    at: { taskQueue: string; workflowId: string },
+    argument: unknown,
+  ): Promise<ForgeryResult>;
   /** Reads a workflow's input from its history, as any Temporal user can. */
   inputOf<T>(workflowId: string): Promise<T>;
   close(): Promise<void>;
@@ -51,10 +55,10 @@ export async function openAttacker(
       temporal.workflow.execute<typeof forge>('forge', { taskQueue, workflowId, args: [forgeries] }),
     forgeAs: ({ type, workflowId }, ...forgeries) =>
       temporal.workflow.execute<typeof forge>(type, { taskQueue, workflowId, args: [forgeries] }),
-    async sayFrom(workflowId, result) {
+    async completeAs(workflowId, result) {
       await temporal.workflow.execute<typeof say>('say', { taskQueue, workflowId, args: [result] });
     },
-    async take(workflowId) {
+    async occupy(workflowId) {
       await temporal.workflow.start('say', { taskQueue: `${taskQueue}-nobody`, workflowId });
     },
     async start(type, at, argument) {

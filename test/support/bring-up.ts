@@ -9,10 +9,10 @@ import { up } from '../../local/index.js';
 import type { Progress, UpResult } from '../../local/index.js';
 import { dataPaths } from '../../local/paths.js';
 import { stopProcess } from '../../local/processes.js';
-import { isAlive, readState } from '../../local/state.js';
+import { isRecordedProcessAlive, readState } from '../../local/state.js';
 
 /** Environment variables that override the components' defaults. */
-export interface Settings {
+export interface StackSettings {
   bridge?: Record<string, string | undefined>;
   worker?: Record<string, string>;
 }
@@ -21,18 +21,18 @@ export interface Settings {
 // short of.
 process.env.GOGC ??= '300';
 
-const PROGRAMS = ['bridge', 'worker'] as const;
+const COMPONENTS = ['bridge', 'worker'] as const;
 /** A short wait is enough: when tests terminate a stage, its attempts have already ended or notice within a second. */
 const SHORT_WAITS = { DROVER_LAST_ATTEMPT: '3s' };
 
 /** The marker file that records that a component was started with non-default settings. */
-const changedMark = (dataDir: string, program: (typeof PROGRAMS)[number]): string =>
-  join(dataDir, `${program}-is-changed`);
+const overrideMarker = (dataDir: string, component: (typeof COMPONENTS)[number]): string =>
+  join(dataDir, `${component}-is-changed`);
 
 /** Starts the data directory's processes that are not running, and leaves the others alone. */
 export async function bringUp(
   dataDir: string,
-  { bridge = {}, worker = {} }: Settings = {},
+  { bridge = {}, worker = {} }: StackSettings = {},
   progress: Progress = () => undefined,
 ): Promise<UpResult> {
   const result = await up({
@@ -48,10 +48,10 @@ export async function bringUp(
     server: { command: process.execPath, args: ['dist/programs/drover-server.js'] },
     progress,
   });
-  for (const [program, settings] of Object.entries({ bridge, worker }) as ['bridge' | 'worker', object][]) {
-    if (!result.started.includes(program)) continue;
-    if (Object.keys(settings).length > 0) await writeFile(changedMark(dataDir, program), '');
-    else await rm(changedMark(dataDir, program), { force: true });
+  for (const [component, settings] of Object.entries({ bridge, worker }) as ['bridge' | 'worker', object][]) {
+    if (!result.started.includes(component)) continue;
+    if (Object.keys(settings).length > 0) await writeFile(overrideMarker(dataDir, component), '');
+    else await rm(overrideMarker(dataDir, component), { force: true });
   }
   return result;
 }
@@ -60,13 +60,14 @@ export async function bringUp(
  * Restores a stack to a healthy default state: resumes frozen processes, restarts dead ones, and restarts those with
  * overridden settings using the defaults.
  */
-export async function makeWhole(dataDir: string): Promise<void> {
+export async function resetStack(dataDir: string): Promise<void> {
   const processes = (await readState(dataPaths(dataDir).state))?.processes ?? {};
-  for (const program of PROGRAMS) {
-    if (existsSync(changedMark(dataDir, program))) await stopProcess(processes[program], 0);
+  for (const component of COMPONENTS) {
+    if (existsSync(overrideMarker(dataDir, component))) await stopProcess(processes[component], 0);
   }
   const records = Object.values(processes);
-  const alive = await Promise.all(records.map((record) => isAlive(record)));
+  const alive = await Promise.all(records.map((record) => isRecordedProcessAlive(record)));
   for (const { pid } of records.filter((_, index) => alive[index])) process.kill(pid, 'SIGCONT');
-  if (PROGRAMS.some((name) => processes[name] === undefined) || !alive.every(Boolean)) await bringUp(dataDir);
+  if (COMPONENTS.some((name) => processes[name] === undefined) || !alive.every(Boolean))
+    await bringUp(dataDir);
 }

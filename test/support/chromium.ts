@@ -10,7 +10,8 @@ import { existsSync } from 'node:fs';
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable'];
 const LIMIT_MS = 120_000;
 /** Hosts that the browser itself contacts regardless of its flags. */
-const OWN = /^(https?:\/\/)?(accounts|clients\d)\.google\.com[:/]|^(https?:\/\/)?update\.googleapis\.com[:/]/;
+const BROWSER_HOSTS =
+  /^(https?:\/\/)?(accounts|clients\d)\.google\.com[:/]|^(https?:\/\/)?update\.googleapis\.com[:/]/;
 
 export interface Chromium {
   /** Returns the DOM after its scripts have run, and every address that the page requested. */
@@ -37,20 +38,20 @@ export function openChromium(): Chromium {
     throw new Error('this test needs Chromium: "apt-get install chromium", or Chrome on the PATH');
   return {
     async open(url) {
-      const witness = await startWitness();
+      const proxy = await startRecordingProxy();
       try {
         // Loopback bypasses the proxy by default. Only the host that serves the page under test should.
         const { origin, host } = new URL(url);
         const bypass = ['<-loopback>', ...(origin === 'null' ? [] : [host])].join(';');
         const args = [
           '--dump-dom',
-          `--proxy-server=127.0.0.1:${witness.port}`,
+          `--proxy-server=127.0.0.1:${proxy.port}`,
           `--proxy-bypass-list=${bypass}`,
         ];
         const dom = await run(program, [...args, url]);
-        return { dom, asked: witness.asked.filter((address) => !OWN.test(address)) };
+        return { dom, asked: proxy.asked.filter((address) => !BROWSER_HOSTS.test(address)) };
       } finally {
-        witness.close();
+        proxy.close();
       }
     },
     async picture(url, file, { width, height }, { dark = false, wait = 10_000 } = {}) {
@@ -90,7 +91,7 @@ async function run(program: string, args: readonly string[]): Promise<string> {
 }
 
 /** Starts a proxy that records every request and responds with 502. */
-async function startWitness(): Promise<{ port: number; asked: string[]; close(): void }> {
+async function startRecordingProxy(): Promise<{ port: number; asked: string[]; close(): void }> {
   const asked: string[] = [];
   const server = createServer((request, response) => {
     asked.push(request.url ?? '');

@@ -14,16 +14,16 @@ export type Forgery =
   | { kind: 'child'; queue: string; type: string; workflowId: string; input: unknown };
 
 /** The result or failure of a forgery. */
-export type Forged = { result: unknown } | { failure: string; message: string };
+export type ForgeryResult = { result: unknown } | { failure: string; message: string };
 
-export function forge(forgeries: readonly Forgery[]): Promise<Forged[]> {
-  return Promise.all(forgeries.map(ask));
+export function forge(forgeries: readonly Forgery[]): Promise<ForgeryResult[]> {
+  return Promise.all(forgeries.map(schedule));
 }
 
 /** Completes immediately with its argument as the result. */
 export const say = (result: unknown): Promise<unknown> => Promise.resolve(result);
 
-async function ask(forgery: Forgery): Promise<Forged> {
+async function schedule(forgery: Forgery): Promise<ForgeryResult> {
   try {
     if (forgery.kind === 'child') {
       const { type, queue: taskQueue, workflowId, input } = forgery;

@@ -1,6 +1,6 @@
 /** Measures a run's histories against Temporal's limits. */
 import type { Client } from '@temporalio/client';
-import { historyPages } from '../../client/runs/history-pages.js';
+import { readHistoryPages } from '../../client/runs/history-pages.js';
 import type { HistoryEvent } from '../../client/runs/history-pages.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../workflows/plan/contract.js';
 
@@ -46,7 +46,7 @@ async function sizeOf(client: Client, workflowId: string): Promise<HistorySize> 
     largestMessage: 0,
   };
   const messages = new Map<string, number>();
-  for await (const events of historyPages(client, { workflowId })) {
+  for await (const events of readHistoryPages(client, { workflowId })) {
     for (const event of events) {
       const bytes = payloadsOf(event);
       size.largestPayload = Math.max(size.largestPayload, bytes);

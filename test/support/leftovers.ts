@@ -8,7 +8,7 @@ import { basename, dirname, join } from 'node:path';
 import { down } from '../../local/index.js';
 import { processIdentity } from '../../runtime/process-identity.js';
 import { writeJson } from '../../local/state.js';
-import type { ProcessName, ProcessRecord, State } from '../../local/state.js';
+import type { ProcessName, ProcessRecord, LocalState } from '../../local/state.js';
 
 const PREFIX = 'drover-test-';
 const OWNER = 'owner.json';
@@ -19,7 +19,7 @@ interface Owner {
 }
 
 /** Creates this test run's directory. */
-export async function makeRoot(parent = tmpdir()): Promise<string> {
+export async function createTestRoot(parent = tmpdir()): Promise<string> {
   const root = await mkdtemp(join(parent, PREFIX));
   const owner: Owner = { pid: process.pid, identity: await processIdentity(process.pid) };
   await writeFile(join(root, OWNER), JSON.stringify(owner));
@@ -27,7 +27,7 @@ export async function makeRoot(parent = tmpdir()): Promise<string> {
 }
 
 /** Stops all servers of a test run and removes its directory. */
-export async function removeRoot(root: string): Promise<void> {
+export async function removeTestRoot(root: string): Promise<void> {
   const files = await readdir(root, { recursive: true });
   const dataDirs = files
     .filter((file) => basename(file) === 'state.json')
@@ -61,7 +61,7 @@ export async function removeLeftovers(parent = tmpdir()): Promise<number> {
       return isDead ? [root] : [];
     }),
   );
-  for (const root of dead.flat()) await removeRoot(root);
+  for (const root of dead.flat()) await removeTestRoot(root);
   return dead.flat().length;
 }
 
@@ -71,7 +71,7 @@ export async function removeLeftovers(parent = tmpdir()): Promise<number> {
  * @param folder the server's own directory, inside the temporary directory
  */
 export async function recordServer(folder: string, name: ProcessName, record: ProcessRecord): Promise<void> {
-  const state: State = {
+  const state: LocalState = {
     version: 1,
     mode: { ephemeral: true, cluster: 'embedded', temporal: 'embedded' },
     ports: {},

@@ -7,7 +7,7 @@ import { KubeConfig } from '@kubernetes/client-node';
 import { pino } from 'pino';
 import type { Attempt, AttemptResult, Handler } from '../../activities/plan/attempt/handler.js';
 import { createPriorStore } from '../../activities/plan/objects/prior-store.js';
-import { ownSealer } from '../../activities/core/testing/own-sealer.js';
+import { createRandomKeySealer } from '../../activities/core/testing/own-sealer.js';
 import { LABELS } from '../../api/core/group.js';
 import { fieldManager, idempotencyKey, managerDigest } from '../../api/plan/naming.js';
 import { policyFor } from '../../api/plan/policy.js';
@@ -21,7 +21,7 @@ import type { RunIdentity } from '../../workflows/plan/contract.js';
 import type { ActionTask, PriorRef } from '../../workflows/plan/contract-tasks.js';
 
 /** Seals the data that actions store. */
-const sealer = ownSealer();
+const sealer = createRandomKeySealer();
 
 /** Creates a client from a kubeconfig file. */
 export function connect(kubeconfig: string): KubeClient {
@@ -31,14 +31,14 @@ export function connect(kubeconfig: string): KubeClient {
 }
 
 /** A dedicated namespace with an execution that owns the data that actions record. */
-export interface Bench {
+export interface ActionTestEnvironment {
   kube: KubeClient;
   namespace: string;
   run: RunIdentity;
   close(): Promise<void>;
 }
 
-export async function openBench(kubeconfig: string): Promise<Bench> {
+export async function openActionTestEnvironment(kubeconfig: string): Promise<ActionTestEnvironment> {
   const kube = connect(kubeconfig);
   const namespace = `actions-${randomUUID().slice(0, 8)}`;
   // Disable admission, which would reject the execution: it exists only as an owner, and its plan does not exist.
@@ -80,7 +80,7 @@ const ORDINARY_TIMEOUT_MS = 30_000;
 let lastAction = 0;
 
 /** Drives one action through its lifecycle. */
-export interface Life {
+export interface ActionDriver {
   run(round?: number): Promise<AttemptResult>;
   capture(): Promise<void>;
   undo(): Promise<AttemptResult>;
@@ -90,8 +90,8 @@ export interface Life {
   prior(): PriorRef | undefined;
 }
 
-export function startLife(
-  bench: Bench,
+export function createActionDriver(
+  testEnv: ActionTestEnvironment,
   handler: Handler,
   action: Omit<Action, 'name'>,
   options: {
@@ -104,14 +104,14 @@ export function startLife(
      */
     name?: string;
   } = {},
-): Life {
+): ActionDriver {
   const at: ActionAddress = { stage: 0, workflow: 0, action: (lastAction += 1) };
   const named: Action = { name: options.name ?? `action-${at.action}`, ...action };
   let prior: PriorRef | undefined;
   let forward: ActionStatus | undefined;
 
   const taskOf = (direction: 'forward' | 'undo', round: number): ActionTask => ({
-    run: bench.run,
+    run: testEnv.run,
     at,
     direction,
     round,
@@ -135,28 +135,28 @@ export function startLife(
       outputs: {},
     },
     manager: fieldManager({
-      planName: bench.run.plan.name,
+      planName: testEnv.run.plan.name,
       actionName: named.name,
       digest: managerDigest({
-        plan: bench.run.plan,
+        plan: testEnv.run.plan,
         stage: 'stage',
-        workflow: { namespace: bench.namespace, name: 'workflow', use: 0 },
+        workflow: { namespace: testEnv.namespace, name: 'workflow', use: 0 },
         action: named.name,
       }),
     }),
-    key: idempotencyKey({ uid: bench.run.uid, at, direction, round }),
+    key: idempotencyKey({ uid: testEnv.run.uid, at, direction, round }),
     round,
     signal: AbortSignal.timeout(timeoutMs),
     deadline: Date.now() + timeoutMs,
-    kube: options.kube ?? bench.kube,
+    kube: options.kube ?? testEnv.kube,
     identity: 'the test',
-    home: bench.kube,
-    priors: createPriorStore({ kube: bench.kube, sealer }),
+    management: testEnv.kube,
+    priors: createPriorStore({ kube: testEnv.kube, sealer }),
     isRepeated: round > 0,
-    policy: policyFor(bench.namespace, [{ allow: [...ESCALATIONS] }]),
+    policy: policyFor(testEnv.namespace, [{ allow: [...ESCALATIONS] }]),
     log: SILENT,
     beforeEffect: () => undefined,
-    say: () => undefined,
+    reportProgress: () => undefined,
     remember: () => undefined,
     remembered: undefined,
   });

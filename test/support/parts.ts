@@ -5,7 +5,7 @@ import type { Endpoints } from '../../local/endpoints.js';
 import { dataPaths } from '../../local/paths.js';
 import { stopProcess } from '../../local/processes.js';
 import { readState } from '../../local/state.js';
-import { bringUp, makeWhole } from './bring-up.js';
+import { bringUp, resetStack } from './bring-up.js';
 import { servers } from './servers.js';
 
 /**
@@ -14,7 +14,7 @@ import { servers } from './servers.js';
  * @param bridge settings for the bridge, if it is restarted
  * @param worker settings for the worker, if it is restarted
  */
-export async function heal(
+export async function restartDeadComponents(
   bridge: Record<string, string | undefined> = {},
   worker: Record<string, string> = {},
 ): Promise<void> {
@@ -22,7 +22,7 @@ export async function heal(
 }
 
 /** Use in `afterEach` of tests that kill components, so that one failed test does not fail the next. */
-export const mend = (): Promise<void> => makeWhole(servers.dataDir);
+export const repairStack = (): Promise<void> => resetStack(servers.dataDir);
 
 /** Kills components of the stack with SIGKILL. */
 export async function kill(...names: ('apiserver' | 'bridge' | 'worker')[]): Promise<void> {

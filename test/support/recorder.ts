@@ -15,7 +15,7 @@ export interface RecordedRequest {
   /** Whether the client disconnected before the response. */
   aborted: boolean;
   /** The paths of the requests that were in flight when this one arrived. */
-  beside: string[];
+  concurrentPaths: string[];
 }
 
 export interface Recorder {
@@ -62,7 +62,7 @@ export async function startRecorder(): Promise<Recorder> {
         headers: request.headers,
         body: Buffer.concat(chunks).toString(),
         aborted: false,
-        beside: [...open].map(({ path }) => path),
+        concurrentPaths: [...open].map(({ path }) => path),
       };
       requests.push(record);
       open.add(record);

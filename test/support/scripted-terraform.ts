@@ -22,7 +22,7 @@ import type {
   EntityActivities,
   EntityBridgeActivities,
   EntityInput,
-  EntitySaid,
+  EntityMessage,
 } from '../../workflows/core/contract-entity.js';
 import {
   iacQueues,
@@ -49,8 +49,8 @@ import type {
   DeliveryAnswer,
   FetchAnswer,
   GrantAnswer,
-  OperationEndNews,
-  OperationNews,
+  OperationEndUpdate,
+  OperationUpdate,
   StartAnswer,
   TfExecutingActivities,
   TfHostActivities,
@@ -65,7 +65,7 @@ import type {
   RequestContext,
   TfRunBridgeActivities,
   TfWorkspaceBridgeActivities,
-  WorkspaceFound,
+  ObservedWorkspace,
 } from '../../workflows/terraform/contract-bridge.js';
 import type { TfRunUpdate, TfWorkspaceUpdate } from '../../workflows/terraform/contract-updates.js';
 import { quietWorkers } from './scripted.js';
@@ -85,7 +85,7 @@ export interface TfScript {
   /** Operations that the test drives itself. All others succeed immediately. */
   held?: string[];
   /** Results of the operations that are not held, by ID suffix, such as `plan-1`. */
-  ends?: Record<string, Partial<OperationEndNews>>;
+  ends?: Record<string, Partial<OperationEndUpdate>>;
   tasks?: (stage: TaskStage, task: string) => TaskResult['status'];
   permit?: 'permitted' | 'waits';
   confirm?: (id: string, context: RequestContext) => ConfirmedRequest;
@@ -103,12 +103,12 @@ export interface TfRecording {
 /** An operation as the server would record it. */
 export interface ScriptedOperation {
   id: string;
-  news: OperationNews;
+  news: OperationUpdate;
   /** Whether its runner has stopped sending heartbeats since the last reported one. */
   isSilent: boolean;
   /** Updates the operation's record. */
-  say: (part: Partial<OperationNews>) => void;
-  end: (end: Partial<OperationEndNews>) => void;
+  report: (part: Partial<OperationUpdate>) => void;
+  end: (end: Partial<OperationEndUpdate>) => void;
 }
 
 export interface ScriptedTfRun {
@@ -121,7 +121,7 @@ export interface ScriptedTfRun {
   /** Waits for the operation with this ID suffix, such as `apply`. */
   operation: (name: string) => Promise<ScriptedOperation>;
   /** Waits until the run's merged updates satisfy `test`. */
-  until: (what: string, test: (whole: TfRunUpdate) => boolean) => Promise<TfRunUpdate>;
+  until: (what: string, test: (merged: TfRunUpdate) => boolean) => Promise<TfRunUpdate>;
 }
 
 /** A workspace, including the slot that the server would store. */
@@ -129,8 +129,8 @@ export interface ScriptedWorkspace {
   uid: string;
   name: string;
   handle: () => WorkflowHandle;
-  slot: WorkspaceFound['slot'];
-  found: Pick<WorkspaceFound, 'blocked' | 'state' | 'lastDriftCheck' | 'lost'>;
+  slot: ObservedWorkspace['slot'];
+  found: Pick<ObservedWorkspace, 'blocked' | 'state' | 'lastDriftCheck' | 'lost'>;
   /** Unfinished runs by UID. */
   runs: Map<string, QueuedRun>;
   updates: TfWorkspaceUpdate[];
@@ -175,13 +175,13 @@ const FACTS: PlanFacts = {
 };
 
 /** Builds the result of a successful plan. */
-export const planned = (facts: Partial<PlanFacts> = {}, digest = 'd1gest'): OperationEndNews => {
-  const whole = { ...FACTS, ...facts };
+export const planned = (facts: Partial<PlanFacts> = {}, digest = 'd1gest'): OperationEndUpdate => {
+  const merged = { ...FACTS, ...facts };
   return {
     verdict: {
       kind: 'plan',
-      verdict: { phase: 'planned', hasChanges: whole.hasChanges },
-      plan: { digest, facts: whole },
+      verdict: { phase: 'planned', hasChanges: merged.hasChanges },
+      plan: { digest, facts: merged },
     },
     engine: { name: 'terraform', version: '1.11.4', digest: 'e' },
     inDoubt: [],
@@ -189,11 +189,14 @@ export const planned = (facts: Partial<PlanFacts> = {}, digest = 'd1gest'): Oper
   };
 };
 /** Builds a plan result with the given verdict. */
-export const planEnd = (verdict: PlanVerdict): Partial<OperationEndNews> => ({
+export const planEnd = (verdict: PlanVerdict): Partial<OperationEndUpdate> => ({
   verdict: { kind: 'plan', verdict },
 });
 /** Builds an apply result with the given verdict. */
-export const applyEnd = (verdict: ApplyVerdict, extra: Partial<OperationEndNews> = {}): OperationEndNews => ({
+export const applyEnd = (
+  verdict: ApplyVerdict,
+  extra: Partial<OperationEndUpdate> = {},
+): OperationEndUpdate => ({
   verdict: { kind: 'apply', verdict },
   inDoubt: [],
   inDoubtCount: 0,
@@ -260,7 +263,7 @@ export interface ScriptedTerraform {
   close: () => Promise<void>;
 }
 
-interface Life {
+interface RunState {
   script: TfScript;
   recording: TfRecording;
   operations: Map<string, ScriptedOperation>;
@@ -274,13 +277,13 @@ export async function startScriptedTerraform(address: string, namespace: string)
   quietWorkers();
   const cluster = randomUUID().slice(0, 8);
   const queues = taskQueues(cluster);
-  const lives = new Map<string, Life>();
+  const runStates = new Map<string, RunState>();
   const workspaces = new Map<string, ScriptedWorkspace>();
   const client = new Client({ connection: await Connection.connect({ address }), namespace });
-  const of = (uid: string): Life => {
-    const life = lives.get(uid);
-    if (life === undefined) throw ApplicationFailure.nonRetryable(`no script for ${uid}`);
-    return life;
+  const of = (uid: string): RunState => {
+    const runState = runStates.get(uid);
+    if (runState === undefined) throw ApplicationFailure.nonRetryable(`no script for ${uid}`);
+    return runState;
   };
   const workspaceOf = (uid: string): ScriptedWorkspace => {
     const workspace = workspaces.get(uid);
@@ -341,13 +344,13 @@ export async function startScriptedTerraform(address: string, namespace: string)
       host ??= await startHostWorker();
     },
     workspace: () => {
-      const workspace = makeWorkspace({ client, cluster, taskQueue: queues.worker });
+      const workspace = createWorkspace({ client, cluster, taskQueue: queues.worker });
       workspaces.set(workspace.uid, workspace);
       return workspace;
     },
     async run(script = {}, { workspaceOf: given, ...input } = {}) {
       const uid = randomUUID();
-      const workspace = given ?? makeWorkspace({ client, cluster, taskQueue: queues.worker });
+      const workspace = given ?? createWorkspace({ client, cluster, taskQueue: queues.worker });
       const object = { namespace: 'test', name: `run-${uid.slice(0, 4)}`, uid, ...input.object };
       const full: TfRunInput = {
         cluster,
@@ -364,7 +367,7 @@ export async function startScriptedTerraform(address: string, namespace: string)
       const { type, isReconcile, createdAt } = full;
       const self: QueuedRun = { run: uid, name: object.name, workflowId, type, isReconcile, createdAt };
       const recording: TfRecording = { events: [], updates: [] };
-      const life: Life = {
+      const runState: RunState = {
         script,
         recording,
         self,
@@ -373,14 +376,14 @@ export async function startScriptedTerraform(address: string, namespace: string)
         operations: new Map(),
         tasks: new Map(),
       };
-      lives.set(uid, life);
+      runStates.set(uid, runState);
       workspace.runs.set(uid, self);
       const handle = await client.workflow.start(TF_WORKFLOWS.run, {
         workflowId,
         taskQueue: queues.worker,
         args: [full],
       });
-      return scriptedRun(handle, life);
+      return scriptedRun(handle, runState);
     },
     async close() {
       await stopHost();
@@ -392,7 +395,10 @@ export async function startScriptedTerraform(address: string, namespace: string)
   };
 }
 
-function scriptedRun(handle: WorkflowHandle, { recording, script, operations, self }: Life): ScriptedTfRun {
+function scriptedRun(
+  handle: WorkflowHandle,
+  { recording, script, operations, self }: RunState,
+): ScriptedTfRun {
   return {
     uid: self.run,
     handle,
@@ -405,14 +411,14 @@ function scriptedRun(handle: WorkflowHandle, { recording, script, operations, se
       pollFor(`${name}; saw ${recording.events.join(', ')}`, () => operations.get(`${self.run}-${name}`)),
     until: (what, test) =>
       pollFor(what, () => {
-        const whole = wholeOf(recording);
-        return test(whole) ? whole : undefined;
+        const merged = mergeRunUpdates(recording);
+        return test(merged) ? merged : undefined;
       }),
   };
 }
 
 /** Merges a run's updates, keeping the latest value of each section and all events. */
-export function wholeOf({ updates, finish }: TfRecording): TfRunUpdate {
+export function mergeRunUpdates({ updates, finish }: TfRecording): TfRunUpdate {
   const all = [...updates, ...(finish === undefined ? [] : [finish])];
   const events = new Map(all.flatMap((update) => (update.events ?? []).map((event) => [event.key, event])));
   return { ...(Object.assign({}, ...all) as TfRunUpdate), events: [...events.values()] };
@@ -421,17 +427,17 @@ export function wholeOf({ updates, finish }: TfRecording): TfRunUpdate {
 interface Common {
   client: Client;
   cluster: string;
-  of: (uid: string) => Life;
+  of: (uid: string) => RunState;
   record: (uid: string, event: string) => void;
 }
 
-const nameOf = (operation: string): string => {
+const operationSuffix = (operation: string): string => {
   const { run = '' } = parseOperationId(operation) ?? {};
   return operation.slice(run.length + 1);
 };
 
 function mainActivities({ of, record }: Common): Omit<Activities, keyof EntityActivities> {
-  const watch = async ({ run, operation, revision, waitMs }: WatchTask): Promise<OperationNews> => {
+  const watch = async ({ run, operation, revision, waitMs }: WatchTask): Promise<OperationUpdate> => {
     const found = of(run).operations.get(operation);
     if (found === undefined) throw new Error(`no operation ${operation}`);
     const { heartbeat, cancellationSignal } = Context.current();
@@ -445,12 +451,12 @@ function mainActivities({ of, record }: Common): Omit<Activities, keyof EntityAc
   return {
     tfGrant({ run }) {
       const { script, workspace } = of(run);
-      const said = script.grant?.();
+      const scriptedAnswer = script.grant?.();
       const { slot } = workspace;
       const isOther = slot.held !== undefined && slot.held.holder !== run;
       const isRecovery = slot.held?.kind === 'recovery' && of(run).self.isReconcile;
       const answer: GrantAnswer =
-        said ??
+        scriptedAnswer ??
         (isOther && !isRecovery
           ? { kind: 'held', by: slot.held?.kind ?? 'run', reason: 'Held', message: 'held by another' }
           : { kind: 'granted', turn: slot.held?.holder === run ? slot.turn : slot.turn + 1 });
@@ -482,7 +488,7 @@ function mainActivities({ of, record }: Common): Omit<Activities, keyof EntityAc
       const found = of(run).operations.get(operation);
       const state = found?.news.state;
       const isBegun = state === 'started' || state === 'ended' || state === 'lost';
-      record(run, `revoke ${nameOf(operation)}: ${isBegun ? 'begun' : 'revoked'}`);
+      record(run, `revoke ${operationSuffix(operation)}: ${isBegun ? 'begun' : 'revoked'}`);
       if (!isBegun) found?.end({ verdict: { kind: 'revoked', reason } });
       return Promise.resolve({ kind: isBegun ? 'begun' : 'revoked' });
     },
@@ -490,16 +496,16 @@ function mainActivities({ of, record }: Common): Omit<Activities, keyof EntityAc
     tfWatchOperation: watch,
     tfStartOperation({ run, operation }) {
       const { script, operations } = of(run);
-      const name = nameOf(operation);
+      const name = operationSuffix(operation);
       record(run, `start ${name}`);
       const answer = script.start?.(name, Context.current().info.attempt);
       if (answer !== undefined && answer.kind !== 'started') return Promise.resolve(answer);
       if (!operations.has(operation)) {
-        const made = makeOperation(operation);
+        const made = createOperation(operation);
         operations.set(operation, made);
         const isPlan = name.startsWith('plan');
         if (script.held?.includes(name) !== true) {
-          made.say({ step: isPlan ? 'planning' : 'applying' });
+          made.report({ step: isPlan ? 'planning' : 'applying' });
           made.end({ ...(isPlan ? planned() : APPLIED), ...script.ends?.[name] });
         }
       }
@@ -549,7 +555,7 @@ function mainActivities({ of, record }: Common): Omit<Activities, keyof EntityAc
 /** Reporting a heartbeat older than this marks the runner as silent. */
 const LONG_AGO_MS = 30_000;
 
-function makeOperation(id: string): ScriptedOperation {
+function createOperation(id: string): ScriptedOperation {
   const at = (): string => new Date().toISOString();
   const made: ScriptedOperation = {
     id,
@@ -562,21 +568,21 @@ function makeOperation(id: string): ScriptedOperation {
       heartbeatAt: at(),
       state: 'prepared',
     },
-    say: (part) => {
+    report: (part) => {
       if (part.heartbeatAt !== undefined)
         made.isSilent = Date.now() - Date.parse(part.heartbeatAt) > LONG_AGO_MS;
       Object.assign(made.news, part, { revision: made.news.revision + 1 });
     },
     end: (end) => {
-      const whole: OperationEndNews = {
+      const merged: OperationEndUpdate = {
         verdict: { kind: 'revoked', reason: 'test' },
         inDoubt: [],
         inDoubtCount: 0,
         ...end,
       };
-      made.say({
-        end: whole,
-        state: whole.verdict.kind === 'revoked' ? 'revoked' : 'ended',
+      made.report({
+        end: merged,
+        state: merged.verdict.kind === 'revoked' ? 'revoked' : 'ended',
       });
     },
   };
@@ -584,7 +590,7 @@ function makeOperation(id: string): ScriptedOperation {
 }
 
 /** The update for a runner that has passed its fence and started the operation. */
-export const begun = (): Partial<OperationNews> => ({
+export const begun = (): Partial<OperationUpdate> => ({
   state: 'started',
   heartbeatAt: new Date().toISOString(),
 });
@@ -595,31 +601,34 @@ function bridgeActivities({
   record,
   workspaceOf,
 }: Common & { workspaceOf: (uid: string) => ScriptedWorkspace }): BridgeActivities {
-  const contentOf = <T>(said: MirrorEnvelope<EntitySaid<T>>): T => said.update.content;
+  const contentOf = <T>(envelope: MirrorEnvelope<EntityMessage<T>>): T => envelope.update.content;
   const isRun = ({ kind }: MirrorEnvelope): boolean => kind === 'TerraformRun';
   return {
-    mirror(said) {
-      if (isRun(said)) {
-        const life = of(said.object.uid);
-        if (said.sequence > life.sequence) life.recording.updates.push(said.update as TfRunUpdate);
-        life.sequence = Math.max(life.sequence, said.sequence);
+    mirror(envelope) {
+      if (isRun(envelope)) {
+        const runState = of(envelope.object.uid);
+        if (envelope.sequence > runState.sequence)
+          runState.recording.updates.push(envelope.update as TfRunUpdate);
+        runState.sequence = Math.max(runState.sequence, envelope.sequence);
       } else {
-        workspaceOf(said.object.uid).updates.push((said.update as EntitySaid<TfWorkspaceUpdate>).content);
+        workspaceOf(envelope.object.uid).updates.push(
+          (envelope.update as EntityMessage<TfWorkspaceUpdate>).content,
+        );
       }
       return Promise.resolve(undefined);
     },
-    finish(said) {
-      const { recording, self, workspace } = of(said.object.uid);
-      recording.finish = said.update as TfRunUpdate;
+    finish(envelope) {
+      const { recording, self, workspace } = of(envelope.object.uid);
+      recording.finish = envelope.update as TfRunUpdate;
       workspace.runs.delete(self.run);
       return Promise.resolve();
     },
-    record: (said) => {
-      workspaceOf(said.object.uid).events.push(`record ${said.epoch}`);
+    record: (envelope) => {
+      workspaceOf(envelope.object.uid).events.push(`record ${envelope.epoch}`);
       return Promise.resolve();
     },
-    release: (said) => {
-      workspaceOf(said.object.uid).events.push('release');
+    release: (envelope) => {
+      workspaceOf(envelope.object.uid).events.push('release');
       return Promise.resolve();
     },
     tfPin({ object }) {
@@ -652,7 +661,7 @@ function bridgeActivities({
       );
     },
     tfStopPlan({ object, operation, order }) {
-      record(object.uid, `${order} ${nameOf(operation)}`);
+      record(object.uid, `${order} ${operationSuffix(operation)}`);
       return Promise.resolve();
     },
     tfCreateRun({ object, create }) {
@@ -663,20 +672,20 @@ function bridgeActivities({
         answer ?? { kind: 'created', name: `next-${create.kind}`, uid: 'u', target: 'next' },
       );
     },
-    tfLookAtWorkspace(said) {
-      const { slot, found, runs } = workspaceOf(said.object.uid);
+    tfLookAtWorkspace(envelope) {
+      const { slot, found, runs } = workspaceOf(envelope.object.uid);
       const live = [...runs.values()].map((run) => ({ ...run, isGranted: slot.held?.holder === run.run }));
       return Promise.resolve({ runs: live, slot, ...found });
     },
-    tfConfirmWorkspaceRequest(said) {
-      const workspace = workspaceOf(said.object.uid);
-      workspace.events.push(`request ${contentOf(said).id}`);
+    tfConfirmWorkspaceRequest(envelope) {
+      const workspace = workspaceOf(envelope.object.uid);
+      workspace.events.push(`request ${contentOf(envelope).id}`);
       workspace.slot = { turn: workspace.slot.turn };
       return Promise.resolve({ kind: 'done', message: 'resolved', request: 'resolve' });
     },
-    tfConfirmClosed(said) {
-      const workspace = workspaceOf(said.object.uid);
-      const { run, how } = contentOf(said);
+    tfConfirmClosed(envelope) {
+      const workspace = workspaceOf(envelope.object.uid);
+      const { run, how } = contentOf(envelope);
       const isKnown = workspace.runs.has(run) || workspace.found.lost?.run === run;
       const kind = workspace.closed?.(run) ?? (isKnown ? 'closed' : 'over');
       workspace.events.push(`confirm ${how}: ${kind}`);
@@ -691,29 +700,29 @@ function bridgeActivities({
           : { kind },
       );
     },
-    tfStopPlans(said) {
-      const { run, order } = contentOf(said);
+    tfStopPlans(envelope) {
+      const { run, order } = contentOf(envelope);
       for (const { id } of of(run).operations.values())
-        if (nameOf(id).startsWith('plan')) record(run, `${order} ${nameOf(id)}`);
+        if (operationSuffix(id).startsWith('plan')) record(run, `${order} ${operationSuffix(id)}`);
       return Promise.resolve();
     },
-    tfEndRun(said) {
-      const { run, ...end } = contentOf(said);
+    tfEndRun(envelope) {
+      const { run, ...end } = contentOf(envelope);
       const { phase, reason } = end;
-      const workspace = workspaceOf(said.object.uid);
+      const workspace = workspaceOf(envelope.object.uid);
       workspace.ends.push(end);
       workspace.events.push(`end ${phase} ${reason}`);
       workspace.runs.delete(run.uid);
       return Promise.resolve();
     },
-    tfCreateDriftRun(said) {
-      workspaceOf(said.object.uid).events.push('drift');
+    tfCreateDriftRun(envelope) {
+      workspaceOf(envelope.object.uid).events.push('drift');
       return Promise.resolve({ kind: 'skipped', reason: 'Test', message: 'as scripted' });
     },
   };
 }
 
-function makeWorkspace(options: { client: Client; cluster: string; taskQueue: string }): ScriptedWorkspace {
+function createWorkspace(options: { client: Client; cluster: string; taskQueue: string }): ScriptedWorkspace {
   const { client, cluster, taskQueue } = options;
   const uid = randomUUID();
   const name = `ws-${uid.slice(0, 4)}`;

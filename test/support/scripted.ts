@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { CancelledFailure, Context } from '@temporalio/activity';
 import { Client, Connection } from '@temporalio/client';
 import { poll } from './poll.js';
-import { endOf, updateOf } from '../../crd-bridge/plan/status/mirror-row.js';
+import { unwrapFinishUpdate, unwrapMirrorUpdate } from '../../crd-bridge/plan/status/mirror-row.js';
 import type { WorkflowHandle } from '@temporalio/client';
 import { bundleWorkflowCode, DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker';
 import { ACTION_ACTIVITIES } from '../../api/plan/actions/activities.js';
@@ -16,7 +16,7 @@ import type { ActionInput, StageInput, WorkflowInput } from '../../api/plan/snap
 import type { StageStatus } from '../../api/plan/types.js';
 import { createRuns } from '../../client/runs/runs.js';
 import { deploymentOptions } from '../../worker/build.js';
-import type { Build } from '../../worker/build.js';
+import type { WorkerBuild } from '../../worker/build.js';
 import { taskQueues } from '../../workflows/core/contract.js';
 import type { MirrorPace } from '../../workflows/core/contract.js';
 import type { RunInput, RunResult } from '../../workflows/plan/contract.js';
@@ -26,7 +26,7 @@ import type {
   ActionTask,
   CaptureOutcome,
   CleanupOutcome,
-  Decision,
+  StepDecision,
   EvaluateOutcome,
   TargetsOutcome,
   WorkerActivities,
@@ -43,7 +43,7 @@ export type Script = Record<
   string,
   | Partial<ActionOutcome>
   | CleanupOutcome
-  | Decision
+  | StepDecision
   | TargetsOutcome
   | ((task: ActionTask) => Promise<Partial<ActionOutcome>>)
 >;
@@ -107,7 +107,7 @@ export function quietWorkers(): void {
 export async function startScriptedWorker(
   address: string,
   namespace: string,
-  { build, beside }: { build?: Build; beside?: ScriptedWorker } = {},
+  { build, beside }: { build?: WorkerBuild; beside?: ScriptedWorker } = {},
 ): Promise<ScriptedWorker> {
   quietWorkers();
   const cluster = beside?.cluster ?? randomUUID().slice(0, 8);
@@ -137,12 +137,12 @@ export async function startScriptedWorker(
 
   const activities: WorkerActivities = {
     ...(Object.fromEntries(ACTION_ACTIVITIES.map((name) => [name, act])) as unknown as ActionActivities),
-    decide: (task): Promise<Decision> => {
+    decide: (task): Promise<StepDecision> => {
       const { script, recording } = of(task.run.uid);
       recording.events.push(`decide ${task.name}`);
       const decision = script[`decide ${task.name}`];
       if (decision === undefined) throw new Error(`no decision for ${task.name}`);
-      return Promise.resolve(decision as unknown as Decision);
+      return Promise.resolve(decision as unknown as StepDecision);
     },
     targets: (task): Promise<TargetsOutcome> => {
       const { script, recording } = of(task.run.uid);
@@ -182,23 +182,23 @@ export async function startScriptedWorker(
       ),
   };
   const bridge: BridgeActivities = {
-    async nestedPlan(look) {
-      const { script, recording } = of(look.task.run.uid);
-      const label = look.task.direction === 'undo' ? `undo ${look.task.name}` : look.task.name;
-      recording.events.push(`look ${label}${look.stop === true ? ' stop' : ''}`);
+    async nestedPlan(request) {
+      const { script, recording } = of(request.task.run.uid);
+      const label = request.task.direction === 'undo' ? `undo ${request.task.name}` : request.task.name;
+      recording.events.push(`look ${label}${request.stop === true ? ' stop' : ''}`);
       const step = script[`look ${label}`];
       if (typeof step !== 'function') throw new Error(`the script has no "look ${label}" step`);
-      return (await step(look as unknown as ActionTask)) as unknown as NestedState;
+      return (await step(request as unknown as ActionTask)) as unknown as NestedState;
     },
-    mirror: (said) => {
-      const update = 'kind' in said ? updateOf(said) : said;
+    mirror: (payload) => {
+      const update = 'kind' in payload ? unwrapMirrorUpdate(payload) : payload;
       const { recording } = of(update.run.uid);
       recording.mirrors.push(update);
       return Promise.resolve(recording.pace);
     },
     unfinished: (stage) => createRuns(client).unfinished(stage),
-    finish: (said) => {
-      const end = 'kind' in said ? endOf(said) : said;
+    finish: (payload) => {
+      const end = 'kind' in payload ? unwrapFinishUpdate(payload) : payload;
       of(end.run.uid).recording.finish = end;
       return Promise.resolve();
     },
@@ -267,7 +267,8 @@ export async function startScriptedWorker(
             ...recording.mirrors,
             ...(recording.finish === undefined ? [] : [recording.finish]),
           ]) {
-            for (const stage of update.stages) stages[stage.index] = merged(stages[stage.index], stage);
+            for (const stage of update.stages)
+              stages[stage.index] = mergeStageUpdate(stages[stage.index], stage);
           }
           return { ...result, stages };
         },
@@ -284,7 +285,7 @@ export async function startScriptedWorker(
 }
 
 /** Merges an update into the known stage status, as the bridge does. */
-function merged(known: StageStatus | undefined, update: StageUpdate): StageStatus {
+function mergeStageUpdate(known: StageStatus | undefined, update: StageUpdate): StageStatus {
   const workflows = [...(known?.workflowExecutions ?? [])];
   for (const change of update.changes ?? []) {
     const actionStatuses = [...(workflows[change.index]?.actionStatuses ?? [])];

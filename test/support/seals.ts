@@ -2,21 +2,21 @@
 import { createSealer, parseSealKeys } from '../../api/core/seal.js';
 import type { Sealer } from '../../api/core/seal.js';
 import { dataPaths } from '../../local/paths.js';
-import { readEntries } from '../../runtime/entries-file.js';
+import { readEntriesFile } from '../../runtime/entries-file.js';
 import type { RunIdentity } from '../../workflows/plan/contract.js';
 import type { ActionTask } from '../../workflows/plan/contract-tasks.js';
 import { sealedBody, sealedRun, sealedStep } from '../../workflows/plan/sealed.js';
 import { servers } from './servers.js';
 
-export { ownSealer } from '../../activities/core/testing/own-sealer.js';
+export { createRandomKeySealer } from '../../activities/core/testing/own-sealer.js';
 
 /** The keyring file of the stack's bridge and worker. */
-export const stackRingFile = (): string => dataPaths(servers.dataDir).sealRing;
+export const stackKeyringFile = (): string => dataPaths(servers.dataDir).sealRing;
 
 /** Returns a sealer with the same keys as the stack's bridge and worker. */
 export async function stackSealer(): Promise<Sealer> {
-  const keys = parseSealKeys(await readEntries(stackRingFile()));
-  return createSealer({ current: () => keys, again: () => Promise.resolve(keys) });
+  const keys = parseSealKeys(await readEntriesFile(stackKeyringFile()));
+  return createSealer({ current: () => keys, reload: () => Promise.resolve(keys) });
 }
 
 /** Seals a run for a workflow, as the bridge does. */

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { inject } from 'vitest';
 import type { Endpoints } from '../../local/endpoints.js';
 import { dataPaths } from '../../local/paths.js';
-import { makeWhole } from './bring-up.js';
+import { resetStack } from './bring-up.js';
 
 /** Connection details of a stack. */
 export interface Servers {
@@ -26,16 +26,16 @@ async function open(): Promise<Servers> {
   const dataDir = given ?? join(root, `stack-${process.env.VITEST_POOL_ID ?? '1'}`);
   // Temporary files that tests create are removed with the run's directory.
   process.env.TMPDIR = root;
-  if (given === undefined) await makeWhole(dataDir);
+  if (given === undefined) await resetStack(dataDir);
   const endpoints = JSON.parse(await readFile(dataPaths(dataDir).endpoints, 'utf8')) as Endpoints;
   const { temporal, temporalNamespace } = endpoints;
   return { dataDir, kubeconfig: dataPaths(dataDir).kubeconfig, temporal, temporalNamespace, endpoints };
 }
 
-/** This worker's servers. {@link renewServers} fills the object in before a test file starts. */
+/** This worker's servers. {@link resetServers} fills the object in before a test file starts. */
 export const servers = {} as Servers;
 
 /** Resets the stack for the next file. The object is updated in place, because a worker's files share their modules. */
-export async function renewServers(): Promise<void> {
+export async function resetServers(): Promise<void> {
   Object.assign(servers, await open());
 }

@@ -40,7 +40,7 @@ export interface Sites {
   /** Makes deployments to a site fail with this reason, or succeed again if it is null. */
   fail(site: string, reason: string | null): Promise<void>;
   /** Sets whether Clusternet receives a site's heartbeats. */
-  reach(site: string, reachable: boolean): Promise<void>;
+  setReachable(site: string, reachable: boolean): Promise<void>;
   /** Returns the data of the ConfigMaps that are deployed to a site, by name. */
   deployed(site: string): Promise<Record<string, unknown>>;
   close(): Promise<void>;
@@ -135,7 +135,7 @@ export async function openSites(
       await kube.delete(clusterKey(site));
     },
     fail: (site, reason) => annotate(site, FAIL, reason),
-    async reach(site, reachable) {
+    async setReachable(site, reachable) {
       await annotate(site, NOT_READY, reachable ? null : 'yes');
       await pollUntilEqual(() => readiness(site), reachable ? 'True' : 'Unknown');
     },

@@ -46,7 +46,7 @@ export interface Stack {
   /** Waits until the execution satisfies the predicate. */
   until(
     execution: DRPlanExecution,
-    what: (now: DRPlanExecution) => boolean,
+    predicate: (now: DRPlanExecution) => boolean,
     timeoutMs?: number,
   ): Promise<DRPlanExecution>;
   /** Waits for a terminal phase. */
@@ -150,7 +150,8 @@ export async function openStack(
       if (found === undefined) throw new Error(`plan ${name} is gone`);
       return found;
     },
-    until: (execution, what, timeoutMs = PATIENCE_MS) => poll(() => stack.get(execution), what, timeoutMs),
+    until: (execution, predicate, timeoutMs = PATIENCE_MS) =>
+      poll(() => stack.get(execution), predicate, timeoutMs),
     ended: (execution, timeoutMs = PATIENCE_MS) =>
       poll(
         () => stack.get(execution),

@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:tls';
 import { listen } from '../../runtime/listen.js';
-import { issueCertificate, makeAuthority, validFor } from '../../runtime/x509.js';
+import { issueCertificate, createCertificateAuthority, validFor } from '../../runtime/x509.js';
 import type { KeyPair, Validity } from '../../runtime/x509.js';
 import { servers } from './servers.js';
 
@@ -21,7 +21,7 @@ export interface TlsTemporal {
 /** Starts the proxy, which requires a client certificate. */
 export async function startTlsTemporal(): Promise<TlsTemporal> {
   const validity = validFor(new Date(), DAY_MS);
-  const authority = await makeAuthority('authority of temporal', validity);
+  const authority = await createCertificateAuthority('authority of temporal', validity);
   const { cert, key } = await issueCertificate(authority, {
     commonName: 'temporal',
     hosts: ['localhost'],
@@ -48,8 +48,8 @@ export async function startTlsTemporal(): Promise<TlsTemporal> {
   return {
     address: `localhost:${(server.address() as AddressInfo).port}`,
     authority,
-    client: (asked = validity) =>
-      issueCertificate(authority, { commonName: 'drover', usage: ['client'], validity: asked }),
+    client: (clientValidity = validity) =>
+      issueCertificate(authority, { commonName: 'drover', usage: ['client'], validity: clientValidity }),
     close: () => server.close(),
   };
 }

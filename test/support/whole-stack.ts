@@ -1,4 +1,4 @@
 /** Runs before every test file. */
-import { renewServers } from './servers.js';
+import { resetServers } from './servers.js';
 
-await renewServers();
+await resetServers();

@@ -2,30 +2,30 @@
  * An end-to-end placement test on a real hub with two simulated clusters. `waitUntilIdleOn` checks invariants and data.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Application } from '../placement/support/application.js';
-import { startStand, type Stand } from '../placement/support/stand.js';
+import { TestApplication } from '../placement/support/application.js';
+import { startPlacementTestEnv, type PlacementTestEnv } from '../placement/support/stand.js';
 
-let stand: Stand;
+let env: PlacementTestEnv;
 beforeAll(async () => {
-  stand = await startStand();
+  env = await startPlacementTestEnv();
 });
-afterAll(() => stand.close());
+afterAll(() => env.close());
 
 it(
   'deploys, fails over and relocates back across a crash of the bridge and the worker [P4.3]',
   { timeout: 400_000 },
   async () => {
-    const app = await new Application(stand, 'shop').deploy();
+    const app = await new TestApplication(env, 'shop').deploy();
     await app.failOver('west');
-    expect((await app.restsOn('west')).status?.phase).toBe('FailedOver');
+    expect((await app.waitUntilIdleOn('west')).status?.phase).toBe('FailedOver');
 
     await app.relocate('east');
     await app.until(({ status }) => status?.phase === 'Relocating');
-    await stand.kill('worker', 'bridge');
+    await env.kill('worker', 'bridge');
     expect((await app.get())?.status?.progression).not.toBe('Completed');
-    await stand.heal();
+    await env.restartKilled();
 
-    expect((await app.restsOn('east')).status?.phase).toBe('Relocated');
+    expect((await app.waitUntilIdleOn('east')).status?.phase).toBe('Relocated');
     expect(await app.decisions()).toEqual(['east']);
   },
 );

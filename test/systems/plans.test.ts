@@ -1,6 +1,6 @@
 /** DR plans end to end: a run with its revert, and a run that survives a crash. */
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
-import { heal, kill, mend } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { condition, http, openStack, poll, type Stack } from '../support/stack.js';
 
@@ -9,7 +9,7 @@ let recorder: Recorder;
 beforeAll(async () => {
   [stack, recorder] = await Promise.all([openStack('plans'), startRecorder()]);
 });
-afterEach(mend);
+afterEach(repairStack);
 afterAll(() => Promise.all([recorder.close(), stack.close()]));
 
 it('a plan changes an object, and its revert restores the object', async () => {
@@ -47,7 +47,7 @@ it('a run continues after bridge and worker are killed, and has each effect once
     (count) => count > 0,
   );
   await kill('bridge', 'worker');
-  await heal();
+  await restartDeadComponents();
 
   expect((await stack.ended(execution)).status?.phase).toBe('Succeeded');
   expect(steps.map((step) => recorder.effects(`/${step}`))).toEqual([1, 1, 1]);

@@ -6,39 +6,45 @@ import { OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/te
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import {
   createCluster,
-  createPair,
-  ended,
-  inject,
-  repeatsIn,
-  rolesOf,
+  createTenantPair,
+  waitForOperation,
+  injectDatabaseFault,
+  findRepeatedStatements,
+  readTenantRoles,
 } from '../../scripts/task-flow/oceanbase.js';
-import { Space } from '../../scripts/task-flow/space.js';
-import { SHORT_WAITS, useStand } from '../task-flow/support/stand.js';
+import { OperatorTestNamespace } from '../../scripts/task-flow/space.js';
+import { SHORT_WAITS, useOperatorTestEnvironment } from '../task-flow/support/stand.js';
 
-const stand = useStand(oceanbase, await oceanbaseOperator({ ...SHORT_WAITS, OCEANBASE_SWITCH_SECONDS: '3' }));
+const environment = useOperatorTestEnvironment(
+  oceanbase,
+  await oceanbaseOperator({ ...SHORT_WAITS, OCEANBASE_SWITCH_SECONDS: '3' }),
+);
 
-let space: Space;
+let testNamespace: OperatorTestNamespace;
 beforeAll(async () => {
-  space = await Space.open(stand);
-  for (const name of ['east', 'west']) await createCluster(space, name);
+  testNamespace = await OperatorTestNamespace.open(environment);
+  for (const name of ['east', 'west']) await createCluster(testNamespace, name);
 });
 
 it('a cluster is bootstrapped and runs [F7.1]', async () => {
-  await space.ready(OBCluster, 'east');
-  expect(space.trace(OBCluster, 'east')).toEqual(['new', 'bootstrapped', 'running']);
+  await testNamespace.ready(OBCluster, 'east');
+  expect(testNamespace.trace(OBCluster, 'east')).toEqual(['new', 'bootstrapped', 'running']);
 });
 
 it('a switchover continues after the operator is killed, and repeats no statement [F10.1]', async () => {
-  const pair = await createPair(space, 'shop');
-  const held = await inject(space, { mode: 'hold-after', statement: 'switchover to primary' });
-  await space.create(OBTenantOperation, 'switch', { spec: { type: 'SWITCHOVER', switchover: pair } });
+  const pair = await createTenantPair(testNamespace, 'shop');
+  const held = await injectDatabaseFault(testNamespace, {
+    mode: 'hold-after',
+    statement: 'switchover to primary',
+  });
+  await testNamespace.create(OBTenantOperation, 'switch', { spec: { type: 'SWITCHOVER', switchover: pair } });
   await held.hit();
-  await stand.kill('operatorWorker', 'operatorBridge');
+  await environment.kill('operatorWorker', 'operatorBridge');
   await held.clear();
-  await stand.revive();
+  await environment.restartDead();
 
-  expect(await ended(space, 'switch')).toEqual(['STARTING', 'RUNNING', 'SUCCESSFUL']);
-  expect(await rolesOf(space, pair)).toEqual(['STANDBY', 'PRIMARY']);
-  expect(await repeatsIn(space)).toEqual([]);
-  expect(await stand.simulator.violations()).toEqual([]);
+  expect(await waitForOperation(testNamespace, 'switch')).toEqual(['STARTING', 'RUNNING', 'SUCCESSFUL']);
+  expect(await readTenantRoles(testNamespace, pair)).toEqual(['STANDBY', 'PRIMARY']);
+  expect(await findRepeatedStatements(testNamespace)).toEqual([]);
+  expect(await environment.simulator.violations()).toEqual([]);
 });

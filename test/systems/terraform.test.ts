@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import type { TerraformRun } from '../../api/terraform/schema/run.js';
 import type { Workspace } from '../../api/terraform/schema/workspace.js';
-import { withBuiltEngine } from '../../local/engines.js';
+import { withCachedEngines } from '../../local/engines.js';
 import { findEngines } from '../../components/terraform/shared/engines.js';
-import { heal, kill, mend } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
 import { openStack, poll, type Stack } from '../support/stack.js';
 import { iacObjects, type IacObjects } from '../terraform/support/iac-objects.js';
 
@@ -20,12 +20,12 @@ beforeAll(async () => {
   stack = await openStack('terraform');
   iac = iacObjects(stack.kube, stack.namespace);
 });
-afterEach(mend);
+afterEach(repairStack);
 afterAll(() => stack.close());
 
 /** Creates a workspace with one resource, whose creation runs a shell command, and a run of the same name. */
 async function startRun(name: string, command: string, spec = {}): Promise<void> {
-  const { engines } = await findEngines(await withBuiltEngine(process.env));
+  const { engines } = await findEngines(await withCachedEngines(process.env));
   expect(engines, 'no Terraform engine is installed; "npm test -- build programs" installs one').not.toEqual(
     [],
   );
@@ -77,7 +77,7 @@ it('an apply continues after bridge and worker are killed, and creates its resou
   await poll(() => Promise.resolve(existsSync(created)), Boolean);
   await kill('bridge', 'worker');
   await writeFile(release, '');
-  await heal();
+  await restartDeadComponents();
 
   await reaches('crash', 'applied');
   expect(await readFile(created, 'utf8')).toBe('thing\n');

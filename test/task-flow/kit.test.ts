@@ -7,68 +7,73 @@ import { Worker } from '@temporalio/worker';
 import { ConfigMap, Pod, refOf } from 'drover/operator';
 import type { Step } from 'drover/operator';
 import { describe, test } from 'vitest';
-import { createAttempt, liveReader } from '../../activities/task-flow/contexts.js';
+import { createAttemptContext, createLiveReader } from '../../activities/task-flow/contexts.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import cache, { Cache } from '../../examples/cache-operator/operator.js';
 import { createWorkflows } from '../../client/runs/workflows.js';
-import { createGuard } from '../../components/task-flow/kit/guard.js';
+import { createActivityGuard } from '../../components/task-flow/kit/guard.js';
 import { compressingConverter } from '../../runtime/compression.js';
 import { recordHistory } from '../compat/record/output.js';
 import { eventually } from '../../scripts/task-flow/eventually.js';
-import { Space } from '../../scripts/task-flow/space.js';
+import { OperatorTestNamespace } from '../../scripts/task-flow/space.js';
 import { cacheOperator, workflowIdOf } from '../../scripts/task-flow/stand.js';
-import { initialState } from '../../workflows/task-flow/state.js';
+import { initialFlowState } from '../../workflows/task-flow/state.js';
 import { grant } from '../support/accounts.js';
-import { drover, PATIENT, SHORT_WAITS, useStand } from './support/stand.js';
+import {
+  runDroverInNamespace,
+  LONG_TIMEOUT,
+  SHORT_WAITS,
+  useOperatorTestEnvironment,
+} from './support/stand.js';
 
-const stand = useStand(
+const environment = useOperatorTestEnvironment(
   cache,
   cacheOperator({ ...SHORT_WAITS, DROVER_SILENCE: '3s', DROVER_UNSEALED_STEERING: 'Stop' }),
 );
 const spec = { replicas: 2, image: 'cache:1' };
 
-async function running(): Promise<Space> {
-  const space = await Space.open(stand);
-  await space.create(Cache, 'c', { spec });
-  await space.ready(Cache, 'c');
-  return space;
+async function createRunningCache(): Promise<OperatorTestNamespace> {
+  const testNamespace = await OperatorTestNamespace.open(environment);
+  await testNamespace.create(Cache, 'c', { spec });
+  await testNamespace.ready(Cache, 'c');
+  return testNamespace;
 }
 
 /** Creates an upgrade that has failed at its first member, because the API server rejects the image. */
-async function stuck(): Promise<Space> {
-  const space = await running();
-  await space.patch(Cache, 'c', { spec: { image: ' ' } });
-  await space.says(Cache, 'c', 'AwaitingRescue');
-  return space;
+async function createStuckCache(): Promise<OperatorTestNamespace> {
+  const testNamespace = await createRunningCache();
+  await testNamespace.patch(Cache, 'c', { spec: { image: ' ' } });
+  await testNamespace.waitForReason(Cache, 'c', 'AwaitingRescue');
+  return testNamespace;
 }
 
-const pods = async (space: Space) =>
-  (await space.list(Pod)).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-const handleOf = async (space: Space) =>
-  stand.temporal.workflow.getHandle(workflowIdOf(await space.get(Cache, 'c')));
+const pods = async (testNamespace: OperatorTestNamespace) =>
+  (await testNamespace.list(Pod)).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+const handleOf = async (testNamespace: OperatorTestNamespace) =>
+  environment.temporal.workflow.getHandle(workflowIdOf(await testNamespace.get(Cache, 'c')));
 
-describe.concurrent('the cache operator', PATIENT, () => {
+describe.concurrent('the cache operator', LONG_TIMEOUT, () => {
   test('[F1.5] [F2.3] [F2.4] [F5.3] [F6.3] creates, grows, shrinks, restarts and deletes a cache, and reports every status (ob-operator 117)', async ({
     expect,
   }) => {
-    const space = await running();
+    const testNamespace = await createRunningCache();
     for (const replicas of [3, 2]) {
-      await space.patch(Cache, 'c', { spec: { replicas } });
-      expect((await space.ready(Cache, 'c')).status).toMatchObject({ ready: replicas });
-      expect((await space.get(ConfigMap, 'c'))?.data?.members).toBe(
-        (await pods(space)).map(({ metadata }) => metadata.name).join(),
+      await testNamespace.patch(Cache, 'c', { spec: { replicas } });
+      expect((await testNamespace.ready(Cache, 'c')).status).toMatchObject({ ready: replicas });
+      expect((await testNamespace.get(ConfigMap, 'c'))?.data?.members).toBe(
+        (await pods(testNamespace)).map(({ metadata }) => metadata.name).join(),
       );
     }
-    const before = (await pods(space)).map(refOf);
-    await space.patch(Cache, 'c', { spec: { restartedAt: 'now' } });
-    expect((await space.ready(Cache, 'c')).status).not.toHaveProperty('operationContext');
-    expect((await pods(space)).map(refOf)).toEqual(
+    const before = (await pods(testNamespace)).map(refOf);
+    await testNamespace.patch(Cache, 'c', { spec: { restartedAt: 'now' } });
+    expect((await testNamespace.ready(Cache, 'c')).status).not.toHaveProperty('operationContext');
+    expect((await pods(testNamespace)).map(refOf)).toEqual(
       before.map(({ name, uid }) => ({ name, uid: expect.not.stringContaining(uid) })),
     );
-    const handle = await handleOf(space);
-    await space.remove(Cache, 'c');
-    await space.gone(Cache, 'c');
-    expect(space.trace(Cache, 'c').join()).toBe(
+    const handle = await handleOf(testNamespace);
+    await testNamespace.remove(Cache, 'c');
+    await testNamespace.gone(Cache, 'c');
+    expect(testNamespace.trace(Cache, 'c').join()).toBe(
       'new,running,growing,running,shrinking,running,restarting,running,deleting,gone',
     );
     expect(await handle.result()).toEqual({ kind: 'retired' });
@@ -77,24 +82,27 @@ describe.concurrent('the cache operator', PATIENT, () => {
   test('[F4.3] [F5.1] [F5.2] [F6.6] a failed upgrade shows the command to run, and a retry finishes it (ob-operator 146)', async ({
     expect,
   }) => {
-    const space = await stuck();
-    expect((await space.get(Cache, 'c'))?.status?.operationContext).toMatchObject({
+    const testNamespace = await createStuckCache();
+    expect((await testNamespace.get(Cache, 'c'))?.status?.operationContext).toMatchObject({
       name: 'upgrade',
       idx: 1,
       taskStatus: 'failed',
       taskId: expect.stringMatching(/^[-0-9a-f]{36}$/),
       items: [{ taskStatus: 'failed' }, { taskStatus: 'pending' }],
     });
-    expect((await drover(space, 'flow', 'describe', 'cache/c')).text).toMatch(
+    expect((await runDroverInNamespace(testNamespace, 'flow', 'describe', 'cache/c')).text).toMatch(
       /Plan: +leaving c-[^]*AwaitingRescue[^]*drover flow retry cache\/c/,
     );
-    await space.patch(Cache, 'c', { spec: { image: 'cache:2' } });
-    expect(await drover(space, 'flow', 'retry', 'cache/c')).toMatchObject({ code: 0 });
-    await space.ready(Cache, 'c');
-    expect((await pods(space)).map((pod) => pod.spec.containers[0]?.image)).toEqual(['cache:2', 'cache:2']);
-    expect(await space.event('Rescued')).toMatch(/^retry by .+ at task "replace members"/);
-    expect(await drover(space, 'flow', 'watch', 'cache/c')).toMatchObject({ code: 0 });
-    expect(await drover(space, 'flow', 'retry', 'cache/c')).toMatchObject({
+    await testNamespace.patch(Cache, 'c', { spec: { image: 'cache:2' } });
+    expect(await runDroverInNamespace(testNamespace, 'flow', 'retry', 'cache/c')).toMatchObject({ code: 0 });
+    await testNamespace.ready(Cache, 'c');
+    expect((await pods(testNamespace)).map((pod) => pod.spec.containers[0]?.image)).toEqual([
+      'cache:2',
+      'cache:2',
+    ]);
+    expect(await testNamespace.event('Rescued')).toMatch(/^retry by .+ at task "replace members"/);
+    expect(await runDroverInNamespace(testNamespace, 'flow', 'watch', 'cache/c')).toMatchObject({ code: 0 });
+    expect(await runDroverInNamespace(testNamespace, 'flow', 'retry', 'cache/c')).toMatchObject({
       code: 3,
       text: expect.stringContaining('NothingToRetry'),
     });
@@ -103,26 +111,28 @@ describe.concurrent('the cache operator', PATIENT, () => {
   test('[F6.7] [F6.8] rejects a rescue that is invalid, is too old, or comes from a user without permission', async ({
     expect,
   }) => {
-    const space = await running();
-    const answers = await Promise.all([
-      space.rescue('skip', Cache, 'c'),
-      space.rescue('retry', Cache, 'nothing'),
-      space.rescue('retry', Pod, 'c'),
-      space.rescue('repair', Cache, 'c'),
-      space.rescue('reset', Cache, 'c', { targetStatus: 'deleting' }),
-      space.rescue('delete', Cache, 'c', { namespace: 'default' }),
-      space.rescue('delete', Cache, 'c', {
+    const testNamespace = await createRunningCache();
+    const results = await Promise.all([
+      testNamespace.rescue('skip', Cache, 'c'),
+      testNamespace.rescue('retry', Cache, 'nothing'),
+      testNamespace.rescue('retry', Pod, 'c'),
+      testNamespace.rescue('repair', Cache, 'c'),
+      testNamespace.rescue('reset', Cache, 'c', { targetStatus: 'deleting' }),
+      testNamespace.rescue('delete', Cache, 'c', { namespace: 'default' }),
+      testNamespace.rescue('delete', Cache, 'c', {
         metadata: { annotations: { 'cache.example.com/requested-at': '2020-01-01T00:00:00Z' } },
       }),
-      space.rescue('delete', Cache, 'c', { metadata: { labels: { 'argocd.argoproj.io/instance': 'app' } } }),
-      space.rescue('delete', Cache, 'c', { metadata: { labels: { 'velero.io/restore-name': 'r' } } }),
+      testNamespace.rescue('delete', Cache, 'c', {
+        metadata: { labels: { 'argocd.argoproj.io/instance': 'app' } },
+      }),
+      testNamespace.rescue('delete', Cache, 'c', { metadata: { labels: { 'velero.io/restore-name': 'r' } } }),
     ]);
-    expect(answers.map((answer) => answer.split(':')[0]).join()).toBe(
+    expect(results.map((answer) => answer.split(':')[0]).join()).toBe(
       'NothingToSkip,TargetNotFound,UnknownKind,UnknownType,UnknownStatus,OtherNamespace,RequestTooOld,RequestTooOld,RestoredCopy',
     );
-    const { namespace } = space;
+    const { namespace } = testNamespace;
     await grant(
-      stand.kube,
+      environment.kube,
       { namespace, name: 'eve' },
       [{ apiGroups: [Cache.group], resources: ['cacherescues'], verbs: ['create'] }],
       { kind: 'User', name: 'eve' },
@@ -134,7 +144,7 @@ describe.concurrent('the cache operator', PATIENT, () => {
       spec: { type: 'delete', targetKind: 'Cache', targetResName: 'c' },
     };
     await eventually('the rejection', () =>
-      stand.kube
+      environment.kube
         .as({ user: 'eve' })
         .create(rescue)
         .then(
@@ -142,97 +152,99 @@ describe.concurrent('the cache operator', PATIENT, () => {
           (error: Error) => error.message.includes('requires permission to delete'),
         ),
     );
-    expect(space.trace(Cache, 'c')).toEqual(['new', 'running']);
+    expect(testNamespace.trace(Cache, 'c')).toEqual(['new', 'running']);
   });
 
   test('[F6.1] [F6.2] a pause blocks changes and deletion, protection rejects deletion, and abandoning overrides both (ob-operator 181, 381)', async ({
     expect,
   }) => {
-    const space = await running();
-    await space.mark(Cache, 'c', 'pause-reconciling', 'true');
-    await space.patch(Cache, 'c', { spec: { replicas: 3 } });
-    expect(await space.rescue('ignore-deletion', Cache, 'c')).toBe('Successful');
+    const testNamespace = await createRunningCache();
+    await testNamespace.annotate(Cache, 'c', 'pause-reconciling', 'true');
+    await testNamespace.patch(Cache, 'c', { spec: { replicas: 3 } });
+    expect(await testNamespace.rescue('ignore-deletion', Cache, 'c')).toBe('Successful');
     // The admission webhook fails open, so a deletion is allowed if a busy machine responds too late.
     await eventually('the rejection', () =>
-      stand.kube.delete(space.key(Cache, 'c'), { dryRun: true }).then(
+      environment.kube.delete(testNamespace.key(Cache, 'c'), { dryRun: true }).then(
         () => false,
         (error: Error) => error.message.includes('protected'),
       ),
     );
-    await space.until(Cache, 'c', ({ metadata }) => metadata.finalizers?.length === 2);
-    await space.mark(Cache, 'c', 'ignore-deletion', null);
-    await space.remove(Cache, 'c');
-    await space.until(
+    await testNamespace.until(Cache, 'c', ({ metadata }) => metadata.finalizers?.length === 2);
+    await testNamespace.annotate(Cache, 'c', 'ignore-deletion', null);
+    await testNamespace.remove(Cache, 'c');
+    await testNamespace.until(
       Cache,
       'c',
       ({ status }) => status?.conditions?.some(({ type }) => type === 'DeletionBlocked') === true,
     );
-    expect(await pods(space)).toHaveLength(2);
-    expect(await drover(space, 'flow', 'abandon', 'cache/c', '--yes')).toMatchObject({ code: 0 });
-    await space.gone(Cache, 'c');
-    expect(space.trace(Cache, 'c')).toEqual(['new', 'running', 'gone']);
+    expect(await pods(testNamespace)).toHaveLength(2);
+    expect(await runDroverInNamespace(testNamespace, 'flow', 'abandon', 'cache/c', '--yes')).toMatchObject({
+      code: 0,
+    });
+    await testNamespace.gone(Cache, 'c');
+    expect(testNamespace.trace(Cache, 'c')).toEqual(['new', 'running', 'gone']);
   });
 
   test('[F3.2] [F4.2] [F6.5] does not adopt an object that it does not own, and starting over creates no extra members', async ({
     expect,
   }) => {
-    const space = await Space.open(stand);
-    await space.create(ConfigMap, 'c', { data: { members: 'theirs' } });
-    await space.create(Cache, 'c', { spec });
-    await space.until(
+    const testNamespace = await OperatorTestNamespace.open(environment);
+    await testNamespace.create(ConfigMap, 'c', { data: { members: 'theirs' } });
+    await testNamespace.create(Cache, 'c', { spec });
+    await testNamespace.until(
       Cache,
       'c',
       ({ status }) => (status?.operationContext?.failureRule?.retryCount ?? 0) >= 2,
     );
-    expect(await space.event('TaskFailed')).toContain('NotOurs');
-    await (await handleOf(space)).cancel();
-    expect(await space.says(Cache, 'c', 'AwaitingRescue')).toContain('cancelled');
-    await space.remove(ConfigMap, 'c');
-    await space.rescue('retry', Cache, 'c');
-    await space.ready(Cache, 'c');
-    expect(await pods(space)).toHaveLength(2);
-    expect(space.trace(Cache, 'c')).toEqual(['new', 'running']);
+    expect(await testNamespace.event('TaskFailed')).toContain('NotOurs');
+    await (await handleOf(testNamespace)).cancel();
+    expect(await testNamespace.waitForReason(Cache, 'c', 'AwaitingRescue')).toContain('cancelled');
+    await testNamespace.remove(ConfigMap, 'c');
+    await testNamespace.rescue('retry', Cache, 'c');
+    await testNamespace.ready(Cache, 'c');
+    expect(await pods(testNamespace)).toHaveLength(2);
+    expect(testNamespace.trace(Cache, 'c')).toEqual(['new', 'running']);
   });
 
   test('[F5.4] [F2.7] restores an edited status and a removed annotation, and starts a copy as new', async ({
     expect,
   }) => {
-    const space = await running();
-    const { metadata } = await space.ready(Cache, 'c');
+    const testNamespace = await createRunningCache();
+    const { metadata } = await testNamespace.ready(Cache, 'c');
     // A write that was already in flight reverts an edit without an Event.
     for (const edited of ['deleting', 'growing', 'nonsense']) {
-      await space.patch(Cache, 'c', { status: { status: edited } });
-      await space.until(Cache, 'c', ({ status }) => status?.status === 'running');
+      await testNamespace.patch(Cache, 'c', { status: { status: edited } });
+      await testNamespace.until(Cache, 'c', ({ status }) => status?.status === 'running');
     }
-    expect(await space.event('StatusEdited')).toContain('rescue');
-    await space.patch(Cache, 'c', { metadata: { annotations: { [ANNOTATIONS.workflow]: null } } });
-    await space.until(Cache, 'c', (object) => workflowIdOf(object) === workflowIdOf({ metadata }));
-    await space.create(Cache, 'copy', { spec, metadata: { annotations: metadata.annotations } });
-    await space.ready(Cache, 'copy');
-    expect(await space.event('RestoredCopy')).toContain('starts as new');
+    expect(await testNamespace.event('StatusEdited')).toContain('rescue');
+    await testNamespace.patch(Cache, 'c', { metadata: { annotations: { [ANNOTATIONS.workflow]: null } } });
+    await testNamespace.until(Cache, 'c', (object) => workflowIdOf(object) === workflowIdOf({ metadata }));
+    await testNamespace.create(Cache, 'copy', { spec, metadata: { annotations: metadata.annotations } });
+    await testNamespace.ready(Cache, 'copy');
+    expect(await testNamespace.event('RestoredCopy')).toContain('starts as new');
   });
 
   test('[F1.6] [F2.6] [F9.3] forged signals and workflows change nothing, and a terminated workflow is resumed where it stopped', async ({
     expect,
   }) => {
-    const space = await stuck();
-    const before = (await pods(space)).map(refOf);
-    const handle = await handleOf(space);
+    const testNamespace = await createStuckCache();
+    const before = (await pods(testNamespace)).map(refOf);
+    const handle = await handleOf(testNamespace);
     for (const hint of [{ verb: 'skip' }, { name: 'none', uid: 'none' }, 7])
       await handle.signal('rescue', hint);
     await handle.signal('retire', {});
     // Rescue signals are handled in order.
-    expect(await space.rescue('cancel', Cache, 'c')).toBe('Successful');
+    expect(await testNamespace.rescue('cancel', Cache, 'c')).toBe('Successful');
     const { taskQueue, memo } = await handle.describe();
     const state = {
-      ...initialState('forged'),
+      ...initialFlowState('forged'),
       isOpen: true,
       wasAsked: true,
       status: 'deleting',
       unwritten: ['deleting'],
     };
     const args = [{ entity: { ...memo, kind: 'Cache' }, carried: { state } }];
-    const forged = await stand.temporal.workflow.start('flowEntity', {
+    const forged = await environment.temporal.workflow.start('flowEntity', {
       workflowId: handle.workflowId,
       workflowIdConflictPolicy: 'TERMINATE_EXISTING',
       taskQueue,
@@ -245,29 +257,29 @@ describe.concurrent('the cache operator', PATIENT, () => {
           (event) => event.activityTaskCompletedEventAttributes,
         ).length >= 3,
     );
-    await space.until(
+    await testNamespace.until(
       Cache,
       'c',
       (object) => workflowIdOf(object).endsWith('/2') && object.status?.operationContext?.flowRun === 1,
     );
-    expect(await space.says(Cache, 'c', 'AwaitingRescue')).toContain('replace members');
-    expect((await pods(space)).map(refOf)).toEqual(before);
-    expect(space.trace(Cache, 'c')).toEqual(['new', 'running', 'upgrading']);
+    expect(await testNamespace.waitForReason(Cache, 'c', 'AwaitingRescue')).toContain('replace members');
+    expect((await pods(testNamespace)).map(refOf)).toEqual(before);
+    expect(testNamespace.trace(Cache, 'c')).toEqual(['new', 'running', 'upgrading']);
   });
 
   test("[F9.1] [F9.2] [F9.4] an object's workflow continues as new, and its histories replay", async ({
     expect,
   }) => {
-    const space = await running();
-    const handle = await handleOf(space);
-    const first = stand.temporal.workflow.getHandle(
+    const testNamespace = await createRunningCache();
+    const handle = await handleOf(testNamespace);
+    const first = environment.temporal.workflow.getHandle(
       handle.workflowId,
       (await handle.describe()).raw.workflowExecutionInfo?.firstRunId ?? '',
     );
     for (let round = 0, isOld = true; isOld; round += 1) {
       isOld = (await first.describe()).status.name === 'RUNNING';
-      await space.patch(Cache, 'c', { spec: { replicas: 3 - (round % 2) } });
-      await space.ready(Cache, 'c');
+      await testNamespace.patch(Cache, 'c', { spec: { replicas: 3 - (round % 2) } });
+      await testNamespace.ready(Cache, 'c');
     }
     const histories = await Promise.all([first.fetchHistory(), handle.fetchHistory()]);
     expect(handle.workflowId).toMatch(/^fl\/\w{8}\/caches\.cache\.example\.com\/t-\w+\/c\/\w{8}\/1$/);
@@ -284,11 +296,11 @@ describe.concurrent('the cache operator', PATIENT, () => {
   test('[F1.6] [F3.2] only the recorded run is admitted, and a removal never deletes a newer object with the same name', async ({
     expect,
   }) => {
-    const space = await running();
-    const { kube, temporal: client } = stand;
-    const object = await space.ready(Cache, 'c');
-    const { workflowId, runId } = await (await handleOf(space)).describe();
-    const guard = createGuard({
+    const testNamespace = await createRunningCache();
+    const { kube, temporal: client } = environment;
+    const object = await testNamespace.ready(Cache, 'c');
+    const { workflowId, runId } = await (await handleOf(testNamespace)).describe();
+    const guard = createActivityGuard({
       kube,
       operator: cache,
       temporal: { client },
@@ -296,26 +308,31 @@ describe.concurrent('the cache operator', PATIENT, () => {
     });
     const admit = (workflowExecution: { workflowId: string; runId: string }) =>
       new MockActivityEnvironment({ workflowExecution }).run(() =>
-        guard.admit(Cache, { ...refOf(object), namespace: space.namespace }),
+        guard.admit(Cache, { ...refOf(object), namespace: testNamespace.namespace }),
       );
     expect(await admit({ workflowId, runId })).toMatchObject({ kind: 'own' });
     expect(await admit({ workflowId, runId: randomUUID() })).toEqual({ kind: 'foreign' });
     expect(await admit({ workflowId: workflowId.replace(/1$/, '2'), runId })).toEqual({ kind: 'foreign' });
     await expect(new MockActivityEnvironment().run(guard.fence)).rejects.toThrow('still current');
 
-    const step = { ...liveReader(kube, space.namespace, new AbortController().signal), object } as Step;
-    const attempt = createAttempt({ kube, ownerLabel: 'owner' }, step, {
+    const step = {
+      ...createLiveReader(kube, testNamespace.namespace, new AbortController().signal),
+      object,
+    } as Step;
+    const attempt = createAttemptContext({ kube, ownerLabel: 'owner' }, step, {
       kind: Cache,
       place: { task: '', key: '', round: 0 },
       beforeEffect: () => Promise.resolve(),
     });
     await attempt.remove(ConfigMap, { name: 'c', uid: randomUUID() });
-    expect(await space.get(ConfigMap, 'c')).toBeDefined();
+    expect(await testNamespace.get(ConfigMap, 'c')).toBeDefined();
   });
 
   test('[F6.4] the CLI supports every verb', { tags: ['nightly'] }, async ({ expect }) => {
-    const space = await stuck();
-    expect((await drover(space, 'flow', 'get')).text).toMatch(/cache\/c +upgrading +upgrade/);
+    const testNamespace = await createStuckCache();
+    expect((await runDroverInNamespace(testNamespace, 'flow', 'get')).text).toMatch(
+      /cache\/c +upgrading +upgrade/,
+    );
     for (const verb of [
       'cancel',
       'protect',
@@ -325,35 +342,41 @@ describe.concurrent('the cache operator', PATIENT, () => {
       'reset --to running',
       'resume',
     ])
-      expect(await drover(space, 'flow', ...verb.split(' '), 'cache/c'), verb).toMatchObject({ code: 0 });
-    expect(await space.event('Rescued')).toContain(' by ');
+      expect(
+        await runDroverInNamespace(testNamespace, 'flow', ...verb.split(' '), 'cache/c'),
+        verb,
+      ).toMatchObject({ code: 0 });
+    expect(await testNamespace.event('Rescued')).toContain(' by ');
   });
 
   test(
     '[F2.7] a restored object starts as new only once, and its workflow annotation cannot be edited',
     { tags: ['nightly'] },
     async ({ expect }) => {
-      const space = await Space.open(stand);
-      await space.create(Cache, 'c', { spec, metadata: { labels: { 'velero.io/restore-name': 'r' } } });
-      await space.ready(Cache, 'c');
-      const naming = (value: string | null) =>
-        space.patch(Cache, 'c', { metadata: { annotations: { [ANNOTATIONS.workflow]: value } } });
-      await expect(naming('edited')).rejects.toThrow('only the operator may set');
-      await (await handleOf(space)).terminate();
-      await naming(null);
-      await space.patch(Cache, 'c', { spec: { replicas: 3 } });
-      await space.ready(Cache, 'c');
-      expect(space.trace(Cache, 'c')).toEqual(['new', 'running', 'growing', 'running']);
+      const testNamespace = await OperatorTestNamespace.open(environment);
+      await testNamespace.create(Cache, 'c', {
+        spec,
+        metadata: { labels: { 'velero.io/restore-name': 'r' } },
+      });
+      await testNamespace.ready(Cache, 'c');
+      const setWorkflowAnnotation = (value: string | null) =>
+        testNamespace.patch(Cache, 'c', { metadata: { annotations: { [ANNOTATIONS.workflow]: value } } });
+      await expect(setWorkflowAnnotation('edited')).rejects.toThrow('only the operator may set');
+      await (await handleOf(testNamespace)).terminate();
+      await setWorkflowAnnotation(null);
+      await testNamespace.patch(Cache, 'c', { spec: { replicas: 3 } });
+      await testNamespace.ready(Cache, 'c');
+      expect(testNamespace.trace(Cache, 'c')).toEqual(['new', 'running', 'growing', 'running']);
     },
   );
 
   test('drover generate operator writes CRDs with their descriptions, roles and a diagram', async ({
     expect,
   }) => {
-    const to = join(stand.dataDir, 'generated');
+    const to = join(environment.dataDir, 'generated');
     expect(
-      await drover(
-        await Space.open(stand),
+      await runDroverInNamespace(
+        await OperatorTestNamespace.open(environment),
         'generate',
         'operator',
         'dist/examples/cache-operator/operator.js',
@@ -369,9 +392,9 @@ describe.concurrent('the cache operator', PATIENT, () => {
 
 test(
   '[F5.2] a status that the CRD rejects is reported, and does not stop the flow',
-  { ...PATIENT, tags: ['nightly'] },
+  { ...LONG_TIMEOUT, tags: ['nightly'] },
   async ({ expect }) => {
-    await stand.kube.patch(
+    await environment.kube.patch(
       {
         apiVersion: 'apiextensions.k8s.io/v1',
         kind: 'CustomResourceDefinition',
@@ -386,10 +409,10 @@ test(
       ],
       { kind: 'json' },
     );
-    const space = await running();
-    await space.patch(Cache, 'c', { spec: { replicas: 4 } });
-    expect(await space.event('StatusRefused')).toContain('ready');
-    await space.ready(Cache, 'c');
-    expect(await pods(space)).toHaveLength(4);
+    const testNamespace = await createRunningCache();
+    await testNamespace.patch(Cache, 'c', { spec: { replicas: 4 } });
+    expect(await testNamespace.event('StatusRefused')).toContain('ready');
+    await testNamespace.ready(Cache, 'c');
+    expect(await pods(testNamespace)).toHaveLength(4);
   },
 );

@@ -67,7 +67,11 @@ async function workspace(spec: Partial<WorkspaceSpec> = {}, text = SITE): Promis
   return name;
 }
 
-const builds = (of: string, block: Partial<TerraformAction> = {}, more: Partial<Action> = {}): Action => ({
+const terraformAction = (
+  of: string,
+  block: Partial<TerraformAction> = {},
+  more: Partial<Action> = {},
+): Action => ({
   name: 'site',
   type: 'Terraform',
   terraform: { workspaceRef: { name: of }, ...block },
@@ -84,20 +88,20 @@ const site = (execution: DRPlanExecution) => actionAt(execution, 0, 0, 0);
 const run = async (name: string): Promise<TerraformRun | undefined> =>
   iac.get<TerraformRun>('TerraformRun', name);
 /** Waits until the action's outputs name its run, and returns that run. */
-async function runOf(execution: DRPlanExecution): Promise<TerraformRun> {
+async function waitForRun(execution: DRPlanExecution): Promise<TerraformRun> {
   const seen = await stack.until(execution, (now) => site(now)?.outputs?.run !== undefined);
   const found = await run(site(seen)?.outputs?.run?.name ?? '');
   if (found === undefined) throw new Error("the run in the action's outputs does not exist");
   return found;
 }
-const reaches = (name: string, phase: string): Promise<TerraformRun | undefined> =>
+const waitForPhase = (name: string, phase: string): Promise<TerraformRun | undefined> =>
   poll(
     () => run(name),
     (now) => now?.status?.phase === phase,
   );
-const says = (execution: DRPlanExecution, text: string): Promise<DRPlanExecution> =>
+const waitForMessage = (execution: DRPlanExecution, text: string): Promise<DRPlanExecution> =>
   stack.until(execution, (now) => site(now)?.message?.includes(text) === true);
-const resourcesOf = async (of: string): Promise<number | undefined> =>
+const getResourceCount = async (of: string): Promise<number | undefined> =>
   (await iac.get<Workspace>('Workspace', of))?.status?.stateVersion?.resourceCount;
 const cancel = (execution: DRPlanExecution) =>
   stack.kube.patch(
@@ -111,7 +115,7 @@ const cancel = (execution: DRPlanExecution) =>
     { kind: 'merge' },
   );
 const answer = async (name: string, verb: 'approve' | 'reject'): Promise<void> => {
-  const { planDigest = '' } = (await reaches(name, 'apply_pending'))?.status ?? {};
+  const { planDigest = '' } = (await waitForPhase(name, 'apply_pending'))?.status ?? {};
   await iac.annotate('TerraformRun', name, { [`${TERRAFORM_GROUP}/${verb}`]: planDigest.slice(0, 12) });
 };
 
@@ -122,7 +126,7 @@ describe('a site built by a Terraform action', () => {
     const ended = await stack.ended(
       await execute(
         [
-          builds('{{ .params.which }}', {
+          terraformAction('{{ .params.which }}', {
             variables: [{ key: 'site', value: '{{ .params.site }}' }],
             undo: 'Destroy',
           }),
@@ -145,8 +149,8 @@ describe('a site built by a Terraform action', () => {
     );
     expect(ended.status?.phase).toBe('Succeeded');
     expect(recorder.of(`/${path}/db.north.example/3/1/unknown`)).toHaveLength(1);
-    const made = await runOf(ended);
-    expect(made).toMatchObject({
+    const created = await waitForRun(ended);
+    expect(created).toMatchObject({
       metadata: {
         ownerReferences: [{ name: ended.metadata.name, uid: ended.metadata.uid, controller: true }],
         annotations: { [`${TERRAFORM_GROUP}/requested-by`]: 'drover:admin' },
@@ -154,8 +158,8 @@ describe('a site built by a Terraform action', () => {
       spec: { type: 'plan_and_apply', workspaceRef: { name: of } },
     });
     expect(site(ended)?.outputs).toMatchObject({
-      run: { uid: made.metadata.uid, workspace: of, phase: 'applied' },
-      planDigest: made.status?.planDigest,
+      run: { uid: created.metadata.uid, workspace: of, phase: 'applied' },
+      planDigest: created.status?.planDigest,
       counts: { add: 1, change: 0, destroy: 0 },
       tf: { endpoint: 'db.north.example', size: '3' },
     });
@@ -163,14 +167,14 @@ describe('a site built by a Terraform action', () => {
 
     const revert = await stack.ended(await stack.revert(ended));
     expect(condition(revert, 'FullyReverted')?.status).toBe('True');
-    const down = await runOf(revert);
-    expect(down).toMatchObject({
+    const destroyRun = await waitForRun(revert);
+    expect(destroyRun).toMatchObject({
       spec: { isDestroy: true, variables: [{ key: 'site', value: 'north' }] },
       status: { phase: 'applied', changesDestroy: 1 },
     });
     expect(recorder.effects(`/${path}-back`)).toBe(1);
     await poll(
-      () => resourcesOf(of),
+      () => getResourceCount(of),
       (count) => count === 0,
     );
   });
@@ -178,14 +182,14 @@ describe('a site built by a Terraform action', () => {
   it('is kept if the action has no undo, and the revert reports that [T14.3]', async () => {
     const of = await workspace();
     const variables = [{ key: 'site', value: 'south' }];
-    const ended = await stack.ended(await execute([builds(of, { variables })]));
+    const ended = await stack.ended(await execute([terraformAction(of, { variables })]));
     const revert = await stack.ended(await stack.revert(ended));
     expect(site(revert)).toMatchObject({ phase: 'Skipped', reason: 'UndoNone' });
     expect(condition(revert, 'FullyReverted')?.status).toBe('False');
-    expect(await resourcesOf(of)).toBe(1);
+    expect(await getResourceCount(of)).toBe(1);
     // Applying the same configuration again changes nothing, so there is nothing to undo.
     const again = await stack.ended(
-      await execute([builds(of, { variables, undo: 'Destroy' })], { rerun: 'Allowed' }),
+      await execute([terraformAction(of, { variables, undo: 'Destroy' })], { rerun: 'Allowed' }),
     );
     expect(site(again)).toMatchObject({
       phase: 'Succeeded',
@@ -193,7 +197,7 @@ describe('a site built by a Terraform action', () => {
     });
     const none = await stack.ended(await stack.revert(again));
     expect(site(none)).toMatchObject({ phase: 'Skipped', reason: 'NothingToUndo' });
-    expect(await resourcesOf(of)).toBe(1);
+    expect(await getResourceCount(of)).toBe(1);
   });
 
   it('is built, switched to and destroyed by the example plan [T14.1] [T14.3]', async () => {
@@ -217,7 +221,7 @@ describe('a site built by a Terraform action', () => {
     expect(condition(revert, 'FullyReverted')?.status).toBe('True');
     expect(await stack.kube.get(address)).toBeUndefined();
     await poll(
-      () => resourcesOf('recovery-site'),
+      () => getResourceCount('recovery-site'),
       (count) => count === 0,
     );
   });
@@ -226,19 +230,19 @@ describe('a site built by a Terraform action', () => {
     const of = await workspace();
     const variables = [{ key: 'site', value: 'west' }];
     const ended = await stack.ended(
-      await execute([builds(of, { variables, undo: 'Destroy' })], { runMode: 'Drill' }),
+      await execute([terraformAction(of, { variables, undo: 'Destroy' })], { runMode: 'Drill' }),
     );
     expect(site(ended)).toMatchObject({ phase: 'Succeeded', outputs: { counts: { add: 1 } } });
-    expect((await runOf(ended)).spec.type).toBe('plan_only');
+    expect((await waitForRun(ended)).spec.type).toBe('plan_only');
     const revert = await stack.ended(await stack.revert(ended));
     expect(site(revert)).toMatchObject({ phase: 'Skipped', reason: 'NothingToUndo' });
-    expect(await resourcesOf(of)).toBeUndefined();
+    expect(await getResourceCount(of)).toBeUndefined();
   });
 });
 
 describe('a preflight', () => {
-  const found = async (of: string) => {
-    const actions = [builds(of)];
+  const runPreflight = async (of: string) => {
+    const actions = [terraformAction(of)];
     const plan = { metadata: { name: 'p', namespace: stack.namespace }, spec: { stages: [STAGE] } };
     const { snapshot } = takeSnapshot({
       plan,
@@ -266,12 +270,12 @@ describe('a preflight', () => {
       (now) =>
         now?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true,
     );
-    expect(await found(of)).toMatchObject([
+    expect(await runPreflight(of)).toMatchObject([
       { level: 'ok', message: expect.stringContaining('approval') as string },
     ]);
-    expect(await found('nowhere')).toMatchObject([{ level: 'problem', reason: 'WorkspaceNotFound' }]);
+    expect(await runPreflight('nowhere')).toMatchObject([{ level: 'problem', reason: 'WorkspaceNotFound' }]);
     const closed = await workspace({ planOnly: true, autoApply: false });
-    expect(await found(closed)).toMatchObject([{ level: 'problem', reason: 'PlanOnly' }]);
+    expect(await runPreflight(closed)).toMatchObject([{ level: 'problem', reason: 'PlanOnly' }]);
   });
 });
 
@@ -281,20 +285,20 @@ describe('a run created by an action', () => {
       autoApply: false,
       approval: { approvers: { users: ['drover:admin'], groups: ['infra'] }, quorum: 1 },
     });
-    const started = await execute([builds(of, { variables: [{ key: 'site', value: 'a' }] })]);
-    const made = await runOf(started);
-    const waiting = await says(started, `drover tf approve ${made.metadata.name}`);
+    const started = await execute([terraformAction(of, { variables: [{ key: 'site', value: 'a' }] })]);
+    const created = await waitForRun(started);
+    const waiting = await waitForMessage(started, `drover tf approve ${created.metadata.name}`);
     expect(site(waiting)?.message).toContain('approval from drover:admin, group infra');
-    await answer(made.metadata.name, 'approve');
-    const applied = await reaches(made.metadata.name, 'applied');
+    await answer(created.metadata.name, 'approve');
+    const applied = await waitForPhase(created.metadata.name, 'applied');
     const ended = await stack.ended(started);
     expect(ended.status?.phase).toBe('Succeeded');
     const lateMs =
       Date.parse(ended.status?.completionTime ?? '') - Date.parse(applied?.status?.completionTime ?? '');
     expect(lateMs).toBeLessThan(10_000);
 
-    const rejected = await execute([builds(of, { variables: [{ key: 'site', value: 'b' }] })]);
-    await answer((await runOf(rejected)).metadata.name, 'reject');
+    const rejected = await execute([terraformAction(of, { variables: [{ key: 'site', value: 'b' }] })]);
+    await answer((await waitForRun(rejected)).metadata.name, 'reject');
     expect(site(await stack.ended(rejected))).toMatchObject({
       phase: 'Failed',
       reason: 'Rejected',
@@ -306,7 +310,7 @@ describe('a run created by an action', () => {
   it('requires the user who requested the execution to have the permissions for the run [T14.2]', async () => {
     const of = await workspace();
     const name = unique('plan');
-    await stack.simplePlan(name, [builds(of, { variables: [{ key: 'site', value: 'x' }] })], {
+    await stack.simplePlan(name, [terraformAction(of, { variables: [{ key: 'site', value: 'x' }] })], {
       plan: { serviceAccountName: 'default' },
     });
     const { kube, namespace } = stack;
@@ -337,17 +341,17 @@ describe('a run created by an action', () => {
     });
     const done = await stack.ended(drilled);
     expect(done.status?.phase).toBe('Succeeded');
-    expect((await runOf(done)).status?.requester).toBe(user);
+    expect((await waitForRun(done)).status?.requester).toBe(user);
   });
 
   it('fails before it starts if the workspace does not exist or a variable is invalid [T14.1]', async () => {
-    const none = await stack.ended(await execute([builds('nowhere')]));
+    const none = await stack.ended(await execute([terraformAction('nowhere')]));
     expect(site(none)).toMatchObject({ reason: 'WorkspaceNotFound', effect: 'None' });
     const of = await workspace();
     const variables = [{ key: '{{ .params.key }}', value: 'x', variableType: 'environment' as const }];
     const filled = await stack.ended(
       await execute(
-        [builds(of, { variables })],
+        [terraformAction(of, { variables })],
         { params: [{ name: 'key', value: 'TF_LOG' }] },
         { workflow: { parameters: [{ name: 'key', default: 'site' }] } },
       ),
@@ -358,37 +362,37 @@ describe('a run created by an action', () => {
 
   it('is cancelled with the execution while waiting, but is allowed to finish while applying [T14.3]', async () => {
     const waits = await workspace({ autoApply: false }, slowSite(0));
-    const waiting = await execute([builds(waits)]);
-    const { name } = (await runOf(waiting)).metadata;
-    await reaches(name, 'apply_pending');
+    const waiting = await execute([terraformAction(waits)]);
+    const { name } = (await waitForRun(waiting)).metadata;
+    await waitForPhase(name, 'apply_pending');
     await cancel(waiting);
     expect(site(await stack.ended(waiting))).toMatchObject({ reason: 'Cancelled', effect: 'None' });
-    expect(await reaches(name, 'cancelled')).toMatchObject({ status: { reason: 'Cancelled' } });
+    expect(await waitForPhase(name, 'cancelled')).toMatchObject({ status: { reason: 'Cancelled' } });
 
     const applies = await workspace({}, slowSite(6));
-    const applying = await execute([builds(applies)]);
+    const applying = await execute([terraformAction(applies)]);
     const busy = await poll(
-      async () => run((await runOf(applying)).metadata.name),
+      async () => run((await waitForRun(applying)).metadata.name),
       (now) => now?.status?.stage === 'applying',
     );
     await cancel(applying);
-    await says(applying, 'cancelling does not interrupt an apply');
+    await waitForMessage(applying, 'cancelling does not interrupt an apply');
     expect((await run(busy?.metadata.name ?? ''))?.status?.phase).toBe('running');
     const ended = await stack.ended(applying);
     // Cancelling does not roll back the apply. The resources exist, and a revert can undo them.
     expect(site(ended)).toMatchObject({ phase: 'Succeeded', outputs: { run: { phase: 'applied' } } });
-    expect(await resourcesOf(applies)).toBe(1);
+    expect(await getResourceCount(applies)).toBe(1);
   });
 
   it('fails if the outcome of the apply is unknown, and its undo waits for the reconcile run [T14.3] [T8.8]', async () => {
     const of = await workspace({}, slowSite(90));
-    const started = await execute([builds(of, { undo: 'Destroy' })]);
-    const made = await runOf(started);
+    const started = await execute([terraformAction(of, { undo: 'Destroy' })]);
+    const created = await waitForRun(started);
     await poll(
-      () => run(made.metadata.name),
+      () => run(created.metadata.name),
       (now) => now?.status?.resources?.[0]?.applyStatus === 'applying',
     );
-    const folder = join(servers.dataDir, 'data', 'iac', 'ops', `${made.metadata.uid ?? ''}-apply`);
+    const folder = join(servers.dataDir, 'data', 'iac', 'ops', `${created.metadata.uid ?? ''}-apply`);
     const pids = await Promise.all(
       ['runner.lock', 'engine.json'].map(
         async (file) => (JSON.parse(await readFile(join(folder, file), 'utf8')) as { pid: number }).pid,
@@ -398,22 +402,22 @@ describe('a run created by an action', () => {
     onTestFinished(() => {
       for (const pid of pids) process.kill(pid, 'SIGKILL');
     });
-    await iac.annotate('TerraformRun', made.metadata.name, {
+    await iac.annotate('TerraformRun', created.metadata.name, {
       [`${TERRAFORM_GROUP}/release`]: 'the host burns',
     });
     const ended = await stack.ended(started);
     expect(site(ended)).toMatchObject({ phase: 'Failed', reason: 'ApplyUnknown', effect: 'Unknown' });
 
-    const reconcile = `${made.metadata.name}-reconcile`;
-    await reaches(reconcile, 'apply_pending');
+    const reconcile = `${created.metadata.name}-reconcile`;
+    await waitForPhase(reconcile, 'apply_pending');
     const revert = await stack.revert(ended);
-    const down = await runOf(revert);
+    const destroyRun = await waitForRun(revert);
     const held = await poll(
-      () => run(down.metadata.name),
+      () => run(destroyRun.metadata.name),
       (now) => now?.status?.conditions?.some(({ reason }) => reason === 'NeedsReconcile') === true,
     );
     expect(held?.status?.phase).toBe('pending');
-    await says(revert, 'a reconcile run must finish first');
+    await waitForMessage(revert, 'a reconcile run must finish first');
     await cancel(revert);
     expect(site(await stack.ended(revert))).toMatchObject({ phase: 'Failed', reason: 'Cancelled' });
     await answer(reconcile, 'reject');

@@ -10,46 +10,46 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { pollFor } from '../support/poll.js';
 import { sweepHost } from '../../activities/terraform/sweep.js';
 import { createLog } from '../../runtime/log.js';
-import { processesOfSession } from '../../components/terraform/runner/process-session.js';
-import { firstAndSlow, noting } from './support/configurations.js';
-import { call, openHostBench, type HostBench } from './support/hosts.js';
-import { good } from './support/own-server.js';
-import { gone, kill } from './support/rig.js';
+import { listSessionProcesses } from '../../components/terraform/runner/process-session.js';
+import { fastAndSlowResources, recordingResource } from './support/configurations.js';
+import { callActivity, openHostTestEnv, type HostTestEnv } from './support/hosts.js';
+import { expectOk } from './support/own-server.js';
+import { waitForProcessExit, signalIfAlive } from './support/rig.js';
 
-let bench: HostBench;
+let env: HostTestEnv;
 let workspace: string;
 beforeEach(async () => {
-  bench = await openHostBench();
+  env = await openHostTestEnv();
   workspace = randomUUID();
 });
-afterEach(() => bench.close());
+afterEach(() => env.close());
 
 const log = createLog({ component: 'worker', level: 'fatal' });
-const happened = async (file: string): Promise<string[]> =>
-  (await readFile(join(bench.root, file), 'utf8').catch(() => '')).split('\n').filter((line) => line !== '');
-const grant = (run: string) => call(bench.main.tfGrant, { run });
+const readLines = async (file: string): Promise<string[]> =>
+  (await readFile(join(env.root, file), 'utf8').catch(() => '')).split('\n').filter((line) => line !== '');
+const grant = (run: string) => callActivity(env.main.tfGrant, { run });
 
 /** Plans a run and permits the resulting plan. */
-async function planned(run: string): Promise<void> {
-  const worker = await bench.worker();
+async function planAndPermit(run: string): Promise<void> {
+  const worker = await env.worker();
   await worker.start(run, `${run}-plan-1`);
-  const { end } = await worker.untilOver(run, `${run}-plan-1`);
+  const { end } = await worker.waitForEnd(run, `${run}-plan-1`);
   if (end?.verdict.kind !== 'plan' || end.verdict.plan === undefined)
     throw new Error(`no plan: ${JSON.stringify(end)}`);
   const permit = { planDigest: end.verdict.plan.digest, answers: [] };
-  await good(bench.server.bridge('PUT', `/runs/v1/${run}/permit`, permit));
+  await expectOk(env.server.bridge('PUT', `/runs/v1/${run}/permit`, permit));
 }
 
 describe('the slot', () => {
   it('is granted once, to one run, and other requests learn who holds it [T3.3] [T3.4]', async () => {
-    const first = await bench.run(workspace, '');
+    const first = await env.run(workspace, '');
     const answer = await grant(first);
     expect(answer).toMatchObject({ kind: 'granted' });
     expect(await grant(first)).toEqual(answer);
     const { turn } = answer as { turn: number };
-    expect(await call(bench.main.tfRelease, { run: first, turn })).toEqual({ kind: 'free' });
-    const { slots } = bench.server.store;
-    await slots.lock(workspace, { id: 'mine', info: '{}', user: 'u', mayMend: false });
+    expect(await callActivity(env.main.tfRelease, { run: first, turn })).toEqual({ kind: 'free' });
+    const { slots } = env.server.store;
+    await slots.lock(workspace, { id: 'mine', info: '{}', user: 'u', mayRepair: false });
     expect(await grant(first)).toMatchObject({ kind: 'held', by: 'user', reason: 'StateLocked' });
     await slots.unlock(workspace, 'mine');
     await slots.describe(workspace, { object: { namespace: 'n', name: 'w' }, locked: { reason: 'a move' } });
@@ -59,7 +59,7 @@ describe('the slot', () => {
       message: expect.stringMatching(/a move/),
     });
     await slots.describe(workspace, { object: { namespace: 'n', name: 'w' } });
-    const second = await bench.run(workspace, '');
+    const second = await env.run(workspace, '');
     expect(await grant(first)).toMatchObject({
       kind: 'held',
       by: 'run',
@@ -68,15 +68,15 @@ describe('the slot', () => {
   });
 
   it('is denied to an unpinned or finished run with a non-retryable error [T2.6] [T3.4]', async () => {
-    const run = await bench.run(workspace, '', { type: 'plan_only' });
-    await good(bench.server.bridge('POST', `/runs/v1/${run}/finish`, {}));
+    const run = await env.run(workspace, '', { type: 'plan_only' });
+    await expectOk(env.server.bridge('POST', `/runs/v1/${run}/finish`, {}));
     for (const forged of [randomUUID(), run, `../../state/v1/${workspace}`, '..'])
       await expect(grant(forged)).rejects.toMatchObject({ nonRetryable: true });
   });
 });
 
 describe('a run on a host', () => {
-  const files = `${noting('first')}
+  const files = `${recordingResource('first')}
 output "shown" { value = "10.0.0.0/8" }
 output "hidden" {
   value     = "s3cret-value"
@@ -86,13 +86,13 @@ output "long" { value = "${'x'.repeat(2000)}" }
 `;
 
   it('is planned and applied, and reports only summaries, digests and short non-sensitive outputs [T17.1] [T17.2] [T5.5]', async () => {
-    const run = await bench.run(workspace, files);
-    const worker = await bench.worker();
+    const run = await env.run(workspace, files);
+    const worker = await env.worker();
     expect(await worker.start(run, `${run}-plan-1`)).toMatchObject({
       kind: 'started',
       hostId: worker.host.id,
     });
-    const plan = await worker.untilOver(run, `${run}-plan-1`);
+    const plan = await worker.waitForEnd(run, `${run}-plan-1`);
     expect(plan).toMatchObject({
       state: 'ended',
       host: worker.host.name,
@@ -105,9 +105,9 @@ output "long" { value = "${'x'.repeat(2000)}" }
         engine: { name: 'terraform' },
       },
     });
-    await planned(run);
+    await planAndPermit(run);
     await worker.start(run, `${run}-apply`);
-    const apply = await worker.untilOver(run, `${run}-apply`);
+    const apply = await worker.waitForEnd(run, `${run}-apply`);
     expect(apply.end).toMatchObject({
       verdict: { kind: 'apply', verdict: { phase: 'applied' } },
       state: { resourceCount: 1 },
@@ -116,37 +116,37 @@ output "long" { value = "${'x'.repeat(2000)}" }
     expect(Object.keys(apply.end!.outputs!)).toEqual(['shown']);
     expect(JSON.stringify([plan, apply])).not.toContain('s3cret-value');
     expect(apply.moves).toEqual([expect.objectContaining({ status: 'completed' })]);
-    expect(await happened('created')).toEqual(['first']);
+    expect(await readLines('created')).toEqual(['first']);
   });
 
   it('is adopted by the next worker if its worker is killed between any two steps [T7.4] [T16.1]', async () => {
-    const run = await bench.run(workspace, noting('first'));
+    const run = await env.run(workspace, recordingResource('first'));
     const plan = `${run}-plan-1`;
     // The worker is killed before the runner starts.
-    const broken = await bench.worker('one', { program: '/nonexistent' });
+    const broken = await env.worker('one', { program: '/nonexistent' });
     await broken.start(run, plan);
-    const next = await bench.worker();
-    expect(await next.host.look(plan)).toBe('free');
-    expect((await next.untilOver(run, plan)).end?.verdict.kind).toBe('plan');
+    const next = await env.worker();
+    expect(await next.host.runnerStatus(plan)).toBe('free');
+    expect((await next.waitForEnd(run, plan)).end?.verdict.kind).toBe('plan');
     // The worker is killed after the runner starts, but before it reports the start.
-    await planned(run);
+    await planAndPermit(run);
     const apply = `${run}-apply`;
-    for (let i = 0; i < 3; i += 1) await (await bench.worker()).start(run, apply);
-    const { end } = await (await bench.worker()).untilOver(run, apply);
+    for (let i = 0; i < 3; i += 1) await (await env.worker()).start(run, apply);
+    const { end } = await (await env.worker()).waitForEnd(run, apply);
     expect(end?.verdict).toMatchObject({ verdict: { phase: 'applied' } });
     // The start is requested again after the operation has finished.
-    expect(await (await bench.worker()).start(run, apply)).toMatchObject({ kind: 'started' });
-    expect(await happened('created')).toEqual(['first']);
+    expect(await (await env.worker()).start(run, apply)).toMatchObject({ kind: 'started' });
+    expect(await readLines('created')).toEqual(['first']);
   });
 
   it('also reports its progress on the main queue, but not to other runs [T16.1] [T2.6]', async () => {
-    const run = await bench.run(workspace, '', { type: 'plan_only' });
-    const worker = await bench.worker();
+    const run = await env.run(workspace, '', { type: 'plan_only' });
+    const worker = await env.worker();
     await worker.start(run, `${run}-plan-1`);
-    const news = await worker.untilOver(run, `${run}-plan-1`);
+    const update = await worker.waitForEnd(run, `${run}-plan-1`);
     expect(await worker.record(run, `${run}-plan-1`)).toMatchObject({
-      revision: news.revision,
-      end: news.end,
+      revision: update.revision,
+      end: update.end,
     });
     await expect(worker.record(randomUUID(), `${run}-plan-1`)).rejects.toMatchObject({ nonRetryable: true });
     const forged = randomUUID();
@@ -158,8 +158,8 @@ output "long" { value = "${'x'.repeat(2000)}" }
 
   it('is rejected if the host does not have its engine version [T2.4]', async () => {
     const pin = { type: 'plan_only', engine: { name: 'terraform', version: '0.0.1' } } as const;
-    const run = await bench.run(workspace, '', pin);
-    expect(await (await bench.worker()).start(run, `${run}-plan-1`)).toMatchObject({
+    const run = await env.run(workspace, '', pin);
+    expect(await (await env.worker()).start(run, `${run}-plan-1`)).toMatchObject({
       kind: 'refused',
       reason: 'EngineNotFound',
       message: expect.stringContaining('1.'),
@@ -168,109 +168,113 @@ output "long" { value = "${'x'.repeat(2000)}" }
 
   it('waits while the host is at its operation limit, which does not count dead runners [T2.5]', async () => {
     const settings = { maxOperations: 1 };
-    const slow = await bench.run(workspace, firstAndSlow(30));
-    await planned(slow);
-    const worker = await bench.worker('one', settings);
+    const slow = await env.run(workspace, fastAndSlowResources(30));
+    await planAndPermit(slow);
+    const worker = await env.worker('one', settings);
     // The plan's runner needs a moment to exit.
     await pollFor(
       'free capacity',
       async () => (await worker.start(slow, `${slow}-apply`)).kind === 'started',
     );
-    const other = await bench.run(randomUUID(), '', { type: 'plan_only' });
+    const other = await env.run(randomUUID(), '', { type: 'plan_only' });
     expect(await worker.start(other, `${other}-plan-1`)).toMatchObject({ kind: 'full' });
     // A full host still accepts an operation that it is already running.
     expect(await worker.start(slow, `${slow}-apply`)).toMatchObject({ kind: 'started' });
-    expect(await (await bench.worker('two', settings)).start(other, `${other}-plan-1`)).toMatchObject({
+    expect(await (await env.worker('two', settings)).start(other, `${other}-plan-1`)).toMatchObject({
       kind: 'started',
     });
-    await bench.runner(`${other}-plan-1`, 'two');
-    await (await bench.worker('two')).untilOver(other, `${other}-plan-1`);
-    const pid = await bench.runner(`${slow}-apply`);
-    await good(
-      bench.server.bridge('POST', `/ops/v1/${slow}-apply/control`, {
+    await env.runner(`${other}-plan-1`, 'two');
+    await (await env.worker('two')).waitForEnd(other, `${other}-plan-1`);
+    const pid = await env.runner(`${slow}-apply`);
+    await expectOk(
+      env.server.bridge('POST', `/ops/v1/${slow}-apply/control`, {
         kind: 'interrupt',
         order: { by: 'request', reason: 'the test' },
       }),
     );
-    await gone(pid);
-    const more = await bench.run(randomUUID(), '', { type: 'plan_only' });
+    await waitForProcessExit(pid);
+    const more = await env.run(randomUUID(), '', { type: 'plan_only' });
     expect(await worker.start(more, `${more}-plan-1`)).toMatchObject({ kind: 'started' });
-    await worker.untilOver(more, `${more}-plan-1`);
+    await worker.waitForEnd(more, `${more}-plan-1`);
   });
 });
 
 describe('a runner that dies', () => {
   it('is detected by the watcher during an apply, and the slot stays reserved for recovery [T7.4] [T8.8] [T16.2]', async () => {
-    const run = await bench.run(workspace, firstAndSlow(1));
-    await planned(run);
+    const run = await env.run(workspace, fastAndSlowResources(1));
+    await planAndPermit(run);
     const apply = `${run}-apply`;
-    const worker = await bench.worker();
+    const worker = await env.worker();
     await worker.start(run, apply);
-    const pid = await bench.runner(apply);
-    await pollFor('the first resource', async () => (await happened('done')).includes('first'));
-    kill(pid, 'SIGKILL');
-    const { end } = await worker.untilOver(run, apply);
+    const pid = await env.runner(apply);
+    await pollFor('the first resource', async () => (await readLines('done')).includes('first'));
+    signalIfAlive(pid, 'SIGKILL');
+    const { end } = await worker.waitForEnd(run, apply);
     expect(end?.verdict).toMatchObject({ verdict: { phase: 'apply_unknown', reason: 'RunnerLost' } });
     // The engine kept running, and its state was saved.
     expect(end?.state?.resourceCount).toBeGreaterThan(0);
-    const { turn } = await good(bench.server.worker('GET', `/runs/v1/${run}/slot`));
-    expect(await call(bench.main.tfRelease, { run, turn: turn as number })).toEqual({ kind: 'recovery' });
-    expect(await happened('created')).toEqual(['first', 'slow']);
+    const { turn } = await expectOk(env.server.worker('GET', `/runs/v1/${run}/slot`));
+    expect(await callActivity(env.main.tfRelease, { run, turn: turn as number })).toEqual({
+      kind: 'recovery',
+    });
+    expect(await readLines('created')).toEqual(['first', 'slow']);
   });
 
   it('is revoked if it had not begun, so the plan is retried, and an unrelated process with its PID is not killed [T7.4] [T7.5] [T16.2]', async () => {
-    const run = await bench.run(workspace, noting('first'));
-    const worker = await bench.worker();
+    const run = await env.run(workspace, recordingResource('first'));
+    const worker = await env.worker();
     const child = spawn('sh', ['-c', 'sleep 30 & wait'], { detached: true, stdio: 'ignore' });
     const dead = { hostId: worker.host.id, bootId: 'another boot', pid: child.pid!, startTime: '1' };
-    await (await bench.worker('one', { program: '/nonexistent' })).start(run, `${run}-plan-1`);
-    await writeFile(join(bench.root, 'one', 'ops', `${run}-plan-1`, 'runner.lock'), JSON.stringify(dead));
-    const { end } = await worker.untilOver(run, `${run}-plan-1`);
+    await (await env.worker('one', { program: '/nonexistent' })).start(run, `${run}-plan-1`);
+    await writeFile(join(env.root, 'one', 'ops', `${run}-plan-1`, 'runner.lock'), JSON.stringify(dead));
+    const { end } = await worker.waitForEnd(run, `${run}-plan-1`);
     expect(end?.verdict).toMatchObject({ kind: 'revoked' });
-    expect(await processesOfSession(child.pid!)).not.toEqual([]);
+    expect(await listSessionProcesses(child.pid!)).not.toEqual([]);
     child.kill('SIGKILL');
     await worker.start(run, `${run}-plan-2`);
-    expect((await worker.untilOver(run, `${run}-plan-2`)).end?.verdict).toMatchObject({ kind: 'plan' });
+    expect((await worker.waitForEnd(run, `${run}-plan-2`)).end?.verdict).toMatchObject({ kind: 'plan' });
   });
 
   it('is recovered without a watcher, and its directories are deleted only after the run finishes [T16.6] [T7.2]', async () => {
-    const run = await bench.run(workspace, noting('first'));
-    await planned(run);
+    const run = await env.run(workspace, recordingResource('first'));
+    await planAndPermit(run);
     const apply = `${run}-apply`;
-    const worker = await bench.worker();
+    const worker = await env.worker();
     await worker.start(run, apply);
-    await gone(await bench.runner(apply));
-    const sweep = () => sweepHost({ server: bench.iac, host: worker.host, log });
+    await waitForProcessExit(await env.runner(apply));
+    const sweep = () => sweepHost({ server: env.iac, host: worker.host, log });
     await sweep();
-    expect(await readdir(join(bench.root, 'one', 'ops'))).toEqual([apply, `${run}-plan-1`]);
-    await good(bench.server.bridge('POST', `/runs/v1/${run}/finish`, {}));
+    expect(await readdir(join(env.root, 'one', 'ops'))).toEqual([apply, `${run}-plan-1`]);
+    await expectOk(env.server.bridge('POST', `/runs/v1/${run}/finish`, {}));
     await sweep();
-    expect(await readdir(join(bench.root, 'one', 'ops'))).toEqual([]);
+    expect(await readdir(join(env.root, 'one', 'ops'))).toEqual([]);
     // The host ID survives a worker restart.
-    expect((await bench.worker()).host.id).toBe(worker.host.id);
+    expect((await env.worker()).host.id).toBe(worker.host.id);
   });
 });
 
 describe('revoking', () => {
   it('permanently ends an operation that has not begun [T15.2]', async () => {
-    const run = await bench.run(workspace, noting('first'));
+    const run = await env.run(workspace, recordingResource('first'));
     const plan = `${run}-plan-1`;
-    await (await bench.worker('one', { program: '/nonexistent' })).start(run, plan);
-    const revoke = () => call(bench.main.tfRevoke, { run, operation: plan, reason: 'cancelled' });
+    await (await env.worker('one', { program: '/nonexistent' })).start(run, plan);
+    const revoke = () => callActivity(env.main.tfRevoke, { run, operation: plan, reason: 'cancelled' });
     expect(await revoke()).toEqual({ kind: 'revoked' });
-    const worker = await bench.worker();
-    expect((await worker.untilOver(run, plan)).end?.verdict).toEqual({
+    const worker = await env.worker();
+    expect((await worker.waitForEnd(run, plan)).end?.verdict).toEqual({
       kind: 'revoked',
       reason: 'cancelled',
     });
     expect(await revoke()).toEqual({ kind: 'revoked' });
-    expect(await happened('created')).toEqual([]);
+    expect(await readLines('created')).toEqual([]);
   });
 
   it('reports when the operation has already begun [T15.2]', async () => {
-    const run = await bench.run(workspace, noting('first'));
-    await planned(run);
+    const run = await env.run(workspace, recordingResource('first'));
+    await planAndPermit(run);
     const operation = `${run}-plan-1`;
-    expect(await call(bench.main.tfRevoke, { run, operation, reason: 'late' })).toEqual({ kind: 'begun' });
+    expect(await callActivity(env.main.tfRevoke, { run, operation, reason: 'late' })).toEqual({
+      kind: 'begun',
+    });
   });
 });

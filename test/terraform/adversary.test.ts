@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, it } from 'vitest';
 import { TF_SIGNALS } from '../../workflows/terraform/contract.js';
 import { createAccount } from '../support/accounts.js';
 import { openStack, poll, type Stack } from '../support/stack.js';
-import { workspacesOf, type Workspaces } from './support/workspaces.js';
+import { createWorkspaceHelpers, type WorkspaceHelpers } from './support/workspaces.js';
 
 const CANARY = 'canary-zq81xw77';
 const NAMED = `
@@ -14,10 +14,10 @@ resource "terraform_data" "thing" { for_each = toset([upper(var.name)]) }
 const fromSecret = (key: string) => ({ key, valueFrom: { secretKeyRef: { name: 'values', key } } });
 
 let stack: Stack;
-let iac: Workspaces;
+let iac: WorkspaceHelpers;
 beforeAll(async () => {
   stack = await openStack('tf-adversary');
-  iac = workspacesOf(stack);
+  iac = createWorkspaceHelpers(stack);
   const { kube, namespace } = stack;
   await createAccount(kube, { namespace, name: 'reader' }, [
     { apiGroups: [''], resources: ['secrets'], verbs: ['get'] },

@@ -14,11 +14,11 @@ import { readClusterUid } from '../../kube/cluster-id.js';
 import type { KubeObject } from '../../kube/object.js';
 import { dataPaths } from '../../local/paths.js';
 import { packageRoot } from '../../runtime/package-root.js';
-import { mintToken } from '../../components/terraform/shared/server-tokens.js';
+import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
 import { openStack, type Stack } from '../support/stack.js';
 import { servers } from '../support/servers.js';
-import { firstAndSlow } from './support/configurations.js';
-import { ringIn } from './support/own-server.js';
+import { fastAndSlowResources } from './support/configurations.js';
+import { openTestKeyring } from './support/own-server.js';
 
 const POOL = 'north';
 const API = `${TERRAFORM_GROUP}/v1alpha1`;
@@ -28,17 +28,17 @@ let agent: ChildProcess | undefined;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-agent-'));
   stack = await openStack();
-  const ring = await ringIn(dataPaths(servers.dataDir).server.keys);
-  await writeFile(join(folder, 'token'), await mintToken(ring, { purpose: 'pool', id: POOL }));
+  const keyring = await openTestKeyring(dataPaths(servers.dataDir).server.keys);
+  await writeFile(join(folder, 'token'), await mintServerToken(keyring, { purpose: 'pool', id: POOL }));
 });
-afterEach(() => end('SIGKILL'));
+afterEach(() => stopAgent('SIGKILL'));
 afterAll(async () => {
   await stack.close();
   await rm(folder, { recursive: true, force: true });
 });
 
 /** Starts an agent that can reach Temporal and the state server, but no cluster. */
-async function start(): Promise<void> {
+async function startAgent(): Promise<void> {
   const cluster = clusterId(await readClusterUid(stack.kube));
   agent = spawn(process.execPath, [join(packageRoot(), 'dist', 'programs', 'worker.js')], {
     env: {
@@ -55,7 +55,7 @@ async function start(): Promise<void> {
   });
 }
 
-async function end(signal: NodeJS.Signals): Promise<void> {
+async function stopAgent(signal: NodeJS.Signals): Promise<void> {
   if (agent === undefined || agent.exitCode !== null) return;
   const ended = new Promise<void>((resolve) => agent!.once('exit', () => resolve()));
   agent.kill(signal);
@@ -65,7 +65,7 @@ async function end(signal: NodeJS.Signals): Promise<void> {
 
 const create = (kind: string, name: string, spec: object): Promise<KubeObject> =>
   stack.create<KubeObject>({ apiVersion: API, kind, metadata: { name, namespace: stack.namespace }, spec });
-const happened = async (file: string): Promise<string[]> =>
+const readLines = async (file: string): Promise<string[]> =>
   (await readFile(join(folder, file), 'utf8').catch(() => '')).split('\n').filter((line) => line !== '');
 
 it("executes the runs of its pool, and after a kill during an apply the host's next agent resumes without repeating work [T2.5] [T16.1] [T7.4]", async () => {
@@ -76,14 +76,14 @@ it("executes the runs of its pool, and after a kill during an apply the host's n
     executionMode: 'agent',
     agentPool: POOL,
     autoApply: true,
-    configuration: { files: { 'main.tf': firstAndSlow(5) } },
+    configuration: { files: { 'main.tf': fastAndSlowResources(5) } },
     variables: [{ key: 'SCRATCH', value: folder, variableType: 'environment' }],
   });
   await create('TerraformRun', 'one', { workspaceRef: { name: 'network' } });
-  await start();
-  await pollFor('the slow resource', async () => (await happened('created')).includes('slow'));
-  await end('SIGKILL');
-  await start();
+  await startAgent();
+  await pollFor('the slow resource', async () => (await readLines('created')).includes('slow'));
+  await stopAgent('SIGKILL');
+  await startAgent();
   const phase = (): Promise<string | undefined> =>
     kube
       .get<KubeObject & { status?: { phase?: string } }>({
@@ -95,5 +95,5 @@ it("executes the runs of its pool, and after a kill during an apply the host's n
       .then((found) => found?.status?.phase);
   await pollFor('the end of the run', async () => !['pending', 'running', undefined].includes(await phase()));
   expect(await phase()).toBe('applied');
-  expect(await happened('created')).toEqual(['first', 'slow']);
+  expect(await readLines('created')).toEqual(['first', 'slow']);
 });

@@ -4,55 +4,55 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { pollFor } from '../support/poll.js';
-import { firstAndSlow, noting } from './support/configurations.js';
+import { fastAndSlowResources, recordingResource } from './support/configurations.js';
 import {
-  createRig,
+  createRunnerTestEnv,
   exists,
-  gone,
-  kill,
-  verdictOf,
-  type Piece,
+  waitForProcessExit,
+  signalIfAlive,
+  getOperationVerdict,
+  type TestOperation,
   type PlanCache,
-  type Rig,
+  type RunnerTestEnv,
 } from './support/rig.js';
 import { takeSlot } from './support/runs.js';
 
-let rig: Rig;
+let env: RunnerTestEnv;
 const plans: PlanCache = new Map();
 beforeEach(async () => {
-  rig = await createRig(plans);
+  env = await createRunnerTestEnv(plans);
 });
-afterEach(() => rig.close());
+afterEach(() => env.close());
 
 /** Waits until the slow resource is being created and the first one is in a stored state. */
-async function inTheMiddle(apply: Piece): Promise<void> {
-  await pollFor('the slow resource', async () => (await rig.happened('created')).includes('slow'));
+async function waitUntilMidApply(apply: TestOperation): Promise<void> {
+  await pollFor('the slow resource', async () => (await env.readLines('created')).includes('slow'));
   await pollFor('a state with the first one', () => {
     const last = apply.seen().states.at(-1);
     return last?.bytes.includes('"name": "first"');
   });
 }
 
-async function applying(seconds = 30): Promise<Piece> {
-  const apply = await rig.planned({ files: firstAndSlow(seconds) });
+async function startSlowApply(seconds = 30): Promise<TestOperation> {
+  const apply = await env.prepareApply({ files: fastAndSlowResources(seconds) });
   await apply.start();
-  await inTheMiddle(apply);
+  await waitUntilMidApply(apply);
   return apply;
 }
 
 /** Lists the resources of the final state with their status. */
-const inState = async (): Promise<string[]> =>
-  (await rig.stateResources()).flatMap(({ name, instances }) =>
+const listStateResources = async (): Promise<string[]> =>
+  (await env.stateResources()).flatMap(({ name, instances }) =>
     instances.map(({ status }) => `${name} ${status ?? 'whole'}`),
   );
 
 it("a successful apply stores a final state and reports each resource's progress [T8.7] [T8.3] [T4.4]", async () => {
-  const apply = await rig.planned({ files: firstAndSlow(0) });
+  const apply = await env.prepareApply({ files: fastAndSlowResources(0) });
   await apply.start();
   const result = await apply.result();
-  expect(verdictOf(result)).toEqual({ phase: 'applied' });
-  expect(await inState()).toEqual(['first whole', 'slow whole']);
-  expect(result.state).toMatchObject({ kind: 'whole', digest: (await rig.state())!.digest });
+  expect(getOperationVerdict(result)).toEqual({ phase: 'applied' });
+  expect(await listStateResources()).toEqual(['first whole', 'slow whole']);
+  expect(result.state).toMatchObject({ kind: 'whole', digest: (await env.state())!.digest });
   expect(result.moves.map(({ address, action, status }) => `${action} ${address} ${status}`)).toEqual([
     'create terraform_data.first completed',
     'create terraform_data.slow completed',
@@ -67,54 +67,58 @@ it("a successful apply stores a final state and reports each resource's progress
 });
 
 it('applying the same configuration again produces an empty plan and changes nothing [T8.7]', async () => {
-  const files = firstAndSlow(0);
-  const first = await rig.planned({ files });
+  const files = fastAndSlowResources(0);
+  const first = await env.prepareApply({ files });
   await first.start();
   await first.result();
-  const again = await rig.planned({ files });
+  const again = await env.prepareApply({ files });
   await again.start();
   const result = await again.result();
-  expect(verdictOf(result)).toEqual({ phase: 'applied' });
+  expect(getOperationVerdict(result)).toEqual({ phase: 'applied' });
   expect(result.serialGrew).toBe(false);
-  expect(await rig.happened('created')).toEqual(['first', 'slow']);
+  expect(await env.readLines('created')).toEqual(['first', 'slow']);
 });
 
 it('stores each complete state snapshot while the engine is running [T8.4]', async () => {
-  const apply = await applying(1);
+  const apply = await startSlowApply(1);
   const serials = apply.seen().states.map(({ serial }) => serial);
   expect(serials).toEqual([...serials].sort((a, b) => a - b));
-  expect(verdictOf(await apply.result())).toEqual({ phase: 'applied' });
+  expect(getOperationVerdict(await apply.result())).toEqual({ phase: 'applied' });
 });
 
 describe('the interrupt matrix [T7.7] [T8.7]', () => {
   it('a requested interrupt sends one SIGINT, saves the state, taints the slow resource and ends as cancelled', async () => {
-    const apply = await applying();
+    const apply = await startSlowApply();
     await apply.control({ kind: 'interrupt', order: { by: 'request', reason: 'requested by a user' } });
     const result = await apply.result();
     expect(result.end).toEqual({ kind: 'engine', end: { kind: 'exited', code: 1 } });
-    expect(verdictOf(result)).toMatchObject({
+    expect(getOperationVerdict(result)).toMatchObject({
       phase: 'cancelled',
       message: 'requested by a user',
       isPartial: true,
     });
-    expect(await inState()).toEqual(['first whole', 'slow tainted']);
+    expect(await listStateResources()).toEqual(['first whole', 'slow tainted']);
     expect(result.inDoubt).toEqual([]);
   });
 
   it('a SIGTERM to the runner, as on pod deletion, has the same effect but ends as failed', async () => {
-    const apply = await applying();
-    kill(await runnerOf(apply), 'SIGTERM');
+    const apply = await startSlowApply();
+    signalIfAlive(await readRunnerPid(apply), 'SIGTERM');
     const result = await apply.result();
-    expect(verdictOf(result)).toMatchObject({ phase: 'failed', reason: 'Interrupted', isPartial: true });
-    expect(await inState()).toEqual(['first whole', 'slow tainted']);
+    expect(getOperationVerdict(result)).toMatchObject({
+      phase: 'failed',
+      reason: 'Interrupted',
+      isPartial: true,
+    });
+    expect(await listStateResources()).toEqual(['first whole', 'slow tainted']);
   });
 
   it('further signals are ignored, because a second SIGINT would lose state', async () => {
-    const apply = await applying();
-    const runner = await runnerOf(apply);
+    const apply = await startSlowApply();
+    const runner = await readRunnerPid(apply);
     // Send many signals while the engine is still handling the first.
     for (let i = 0; i < 40; i += 1) {
-      kill(runner, i % 2 === 0 ? 'SIGINT' : 'SIGTERM');
+      signalIfAlive(runner, i % 2 === 0 ? 'SIGINT' : 'SIGTERM');
       await sleep(5);
     }
     const result = await apply.result();
@@ -124,34 +128,34 @@ describe('the interrupt matrix [T7.7] [T8.7]', () => {
     });
     expect((await apply.log()).match(/Interrupt received/g)).toHaveLength(1);
     expect(await apply.log()).not.toContain('Two interrupts received');
-    expect(await inState()).toEqual(['first whole', 'slow tainted']);
+    expect(await listStateResources()).toEqual(['first whole', 'slow tainted']);
   });
 
   it('applyTimeout interrupts the engine and waits for it without killing it', async () => {
-    const apply = await rig.planned({ files: firstAndSlow(30), times: { kill: 100 } });
+    const apply = await env.prepareApply({ files: fastAndSlowResources(30), times: { kill: 100 } });
     // Long enough for the engine to reach the slow resource on a busy machine.
     apply.order.operation.timeoutMs = 10_000;
     await apply.start();
     const engine = await apply.engine();
     // The engine does not handle signals before this point.
-    await inTheMiddle(apply);
-    kill(engine, 'SIGSTOP');
+    await waitUntilMidApply(apply);
+    signalIfAlive(engine, 'SIGSTOP');
     await pollFor('the interrupt', () => exists(apply.paths.interrupted));
     await sleep(500);
-    kill(engine, 'SIGCONT');
+    signalIfAlive(engine, 'SIGCONT');
     const result = await apply.result();
     expect(result).toMatchObject({
       interrupted: { by: 'timeout' },
       end: { kind: 'engine', end: { kind: 'exited', code: 1 } },
     });
-    expect(verdictOf(result)).toMatchObject({ phase: 'failed', reason: 'ApplyTimeout' });
+    expect(getOperationVerdict(result)).toMatchObject({ phase: 'failed', reason: 'ApplyTimeout' });
   });
 
   it('a kill is sent only after an interrupt, and leaves the slow resource in doubt [T8.9]', async () => {
-    const apply = await rig.planned({ files: firstAndSlow(30), times: { kill: 800 } });
+    const apply = await env.prepareApply({ files: fastAndSlowResources(30), times: { kill: 800 } });
     await apply.start();
-    await inTheMiddle(apply);
-    kill(await apply.engine(), 'SIGSTOP');
+    await waitUntilMidApply(apply);
+    signalIfAlive(await apply.engine(), 'SIGSTOP');
     await apply.control({ kind: 'interrupt', order: { by: 'request', reason: 'asked' } });
     await apply.control({ kind: 'kill', reason: 'asked too' });
     await pollFor('the interrupt', () => exists(apply.paths.interrupted));
@@ -159,69 +163,69 @@ describe('the interrupt matrix [T7.7] [T8.7]', () => {
     const result = await apply.result();
     expect(Date.now() - interrupted).toBeGreaterThanOrEqual(600);
     expect(result.end).toEqual({ kind: 'engine', end: { kind: 'signalled', signal: 'SIGKILL', byUs: true } });
-    expect(verdictOf(result)).toMatchObject({ phase: 'apply_unknown', reason: 'EngineKilled' });
+    expect(getOperationVerdict(result)).toMatchObject({ phase: 'apply_unknown', reason: 'EngineKilled' });
     expect(result.inDoubt).toEqual([{ address: 'terraform_data.slow', action: 'create', why: 'noEnd' }]);
     expect(result.leftProcesses).toBeGreaterThan(0);
   });
 
   it('kill -9 of the engine keeps the first resource, leaves the slow one in doubt, and terminates child processes [T7.6] [T8.6] [T8.9]', async () => {
-    const apply = await applying();
-    const runner = await runnerOf(apply);
-    kill(await apply.engine(), 'SIGKILL');
+    const apply = await startSlowApply();
+    const runner = await readRunnerPid(apply);
+    signalIfAlive(await apply.engine(), 'SIGKILL');
     const result = await apply.result();
     expect(result.end).toEqual({
       kind: 'engine',
       end: { kind: 'signalled', signal: 'SIGKILL', byUs: false },
     });
-    expect(verdictOf(result)).toMatchObject({ phase: 'apply_unknown', reason: 'EngineKilled' });
-    expect(await inState()).toEqual(['first whole']);
+    expect(getOperationVerdict(result)).toMatchObject({ phase: 'apply_unknown', reason: 'EngineKilled' });
+    expect(await listStateResources()).toEqual(['first whole']);
     expect(result.inDoubt).toEqual([{ address: 'terraform_data.slow', action: 'create', why: 'noEnd' }]);
     expect(result.leftProcesses).toBeGreaterThan(0);
-    await gone(runner);
-    expect(await rig.happened('done')).toEqual(['first']);
+    await waitForProcessExit(runner);
+    expect(await env.readLines('done')).toEqual(['first']);
   });
 
   it('a failing provisioner taints its resource, and the other resource is saved', async () => {
-    const apply = await rig.planned({
-      files: noting('first') + noting('bad', { after: 'first', then: 'exit 3' }),
+    const apply = await env.prepareApply({
+      files: recordingResource('first') + recordingResource('bad', { after: 'first', then: 'exit 3' }),
     });
     await apply.start();
     const result = await apply.result();
-    expect(verdictOf(result)).toMatchObject({
+    expect(getOperationVerdict(result)).toMatchObject({
       phase: 'failed',
       reason: 'ApplyFailed',
       isPartial: true,
       message: expect.stringContaining('local-exec provisioner error'),
     });
-    expect(await inState()).toEqual(['bad tainted', 'first whole']);
+    expect(await listStateResources()).toEqual(['bad tainted', 'first whole']);
     expect(result.moves.at(-1)).toMatchObject({ address: 'terraform_data.bad', status: 'failed' });
   });
 
   it("a provisioner's orphaned process is terminated before the result is reported [T7.6]", async () => {
-    const apply = await rig.planned({
-      files: noting('first', {
+    const apply = await env.prepareApply({
+      files: recordingResource('first', {
         then: `(trap '' TERM; sleep 60; echo orphan >> $SCRATCH/done) >/dev/null 2>&1 &`,
       }),
       times: { endSession: 300 },
     });
     await apply.start();
     const result = await apply.result();
-    expect(verdictOf(result)).toEqual({ phase: 'applied' });
+    expect(getOperationVerdict(result)).toEqual({ phase: 'applied' });
     expect(result.leftProcesses).toBeGreaterThan(0);
   });
 });
 
 describe('an apply has no effect before it passes the fence [T8.1]', () => {
-  const files = noting('first');
+  const files = recordingResource('first');
 
   it('rejects a state that has changed since the plan', async () => {
-    const stale = await rig.planned({ files });
-    const other = await rig.planned({ files });
+    const stale = await env.prepareApply({ files });
+    const other = await env.prepareApply({ files });
     await other.start();
     await other.result();
     await stale.start();
     const result = await stale.result();
-    expect(verdictOf(result)).toMatchObject({
+    expect(getOperationVerdict(result)).toMatchObject({
       phase: 'failed',
       reason: 'StaleState',
       hasNoEffect: true,
@@ -229,82 +233,95 @@ describe('an apply has no effect before it passes the fence [T8.1]', () => {
         /created from no state, but the workspace now has lineage .*, serial \d/,
       ),
     });
-    expect(await rig.happened('created')).toEqual(['first']);
+    expect(await env.readLines('created')).toEqual(['first']);
   });
 
   it('rejects an engine binary other than the one that created the plan [T6.3]', async () => {
-    const apply = await rig.planned({ files });
+    const apply = await env.prepareApply({ files });
     apply.order.operation.engine.digest = '0'.repeat(64);
     await apply.start();
-    expect(verdictOf(await apply.result())).toMatchObject({ reason: 'EngineNotFound', hasNoEffect: true });
-    expect(await rig.happened('created')).toEqual([]);
+    expect(getOperationVerdict(await apply.result())).toMatchObject({
+      reason: 'EngineNotFound',
+      hasNoEffect: true,
+    });
+    expect(await env.readLines('created')).toEqual([]);
   });
 
   it.each(['NoPermit', 'NotHolder', 'OtherTurn'] as const)('does not start on %s [T8.2]', async (reason) => {
-    const apply = await rig.planned({ files, ...(reason === 'NoPermit' && { permitted: 'f'.repeat(64) }) });
+    const apply = await env.prepareApply({
+      files,
+      ...(reason === 'NoPermit' && { permitted: 'f'.repeat(64) }),
+    });
     if (reason !== 'NoPermit') {
-      const { turn } = await rig.server.store.slots.slot(rig.workspace);
-      await rig.server.store.slots.release(rig.workspace, {
+      const { turn } = await env.server.store.slots.slot(env.workspace);
+      await env.server.store.slots.release(env.workspace, {
         run: apply.run,
         turn,
-        judge: () => ({ kind: 'free' }),
+        decide: () => ({ kind: 'free' }),
       });
     }
-    if (reason === 'OtherTurn') await takeSlot(rig.server, apply.run);
+    if (reason === 'OtherTurn') await takeSlot(env.server, apply.run);
     await apply.start();
-    expect(verdictOf(await apply.result())).toMatchObject({ phase: 'failed', reason, hasNoEffect: true });
-    expect(await rig.happened('created')).toEqual([]);
+    expect(getOperationVerdict(await apply.result())).toMatchObject({
+      phase: 'failed',
+      reason,
+      hasNoEffect: true,
+    });
+    expect(await env.readLines('created')).toEqual([]);
     expect(await exists(apply.paths.spawning)).toBe(false);
   });
 
   it('treats a server that does not respond in time as a denial [T8.2]', async () => {
-    const apply = await rig.planned({ files, times: { begin: 600 } });
-    rig.proxy.meddle = ({ what }) => Promise.resolve(what === 'POST begin' ? 503 : undefined);
+    const apply = await env.prepareApply({ files, times: { begin: 600 } });
+    env.proxy.beforeRequest = ({ what }) => Promise.resolve(what === 'POST begin' ? 503 : undefined);
     await apply.start();
-    expect(verdictOf(await apply.result())).toMatchObject({ reason: 'NotStarted', hasNoEffect: true });
-    expect(rig.proxy.asked.filter((what) => what === 'POST begin').length).toBeGreaterThan(1);
-    expect(await rig.happened('created')).toEqual([]);
+    expect(getOperationVerdict(await apply.result())).toMatchObject({
+      reason: 'NotStarted',
+      hasNoEffect: true,
+    });
+    expect(env.proxy.requests.filter((what) => what === 'POST begin').length).toBeGreaterThan(1);
+    expect(await env.readLines('created')).toEqual([]);
   });
 
   it('retries with the same nonce when a response is lost [T8.2]', async () => {
-    const apply = await rig.planned({ files });
+    const apply = await env.prepareApply({ files });
     let lost = 0;
-    rig.proxy.meddleAfter = ({ what }) =>
+    env.proxy.afterRequest = ({ what }) =>
       Promise.resolve(what === 'POST begin' && lost++ < 2 ? 'cut' : undefined);
     await apply.start();
-    expect(verdictOf(await apply.result())).toEqual({ phase: 'applied' });
-    expect(await rig.happened('created')).toEqual(['first']);
+    expect(getOperationVerdict(await apply.result())).toEqual({ phase: 'applied' });
+    expect(await env.readLines('created')).toEqual(['first']);
   });
 
   it("reuses the plan's directory if it exists on this host, and recreates it otherwise", async () => {
-    const plan = await rig.plan({ files });
+    const plan = await env.plan({ files });
     await plan.start();
     await plan.result();
-    const here = await rig.apply(plan);
-    await here.start();
-    expect(verdictOf(await here.result())).toEqual({ phase: 'applied' });
-    expect(here.seen().syncs.map(({ step }) => step)).not.toContain('init');
-    expect(await here.log()).not.toContain('init_output');
-    const away = await rig.planned({ files: noting('second') });
-    await rm(join(rig.scratch, 'ops'), { recursive: true });
-    await away.start();
-    expect(verdictOf(await away.result())).toEqual({ phase: 'applied' });
-    expect(await away.log()).toContain('init_output');
+    const reused = await env.apply(plan);
+    await reused.start();
+    expect(getOperationVerdict(await reused.result())).toEqual({ phase: 'applied' });
+    expect(reused.seen().syncs.map(({ step }) => step)).not.toContain('init');
+    expect(await reused.log()).not.toContain('init_output');
+    const recreated = await env.prepareApply({ files: recordingResource('second') });
+    await rm(join(env.scratch, 'ops'), { recursive: true });
+    await recreated.start();
+    expect(getOperationVerdict(await recreated.result())).toEqual({ phase: 'applied' });
+    expect(await recreated.log()).toContain('init_output');
   });
 });
 
 it('preserves numbers in the state that JavaScript cannot represent [T8.5]', async () => {
-  const apply = await rig.planned({
+  const apply = await env.prepareApply({
     files: 'resource "terraform_data" "x" {\n  input = 9007199254740993\n}\n',
   });
   await apply.start();
   await apply.result();
-  expect((await rig.state())!.bytes.toString('utf8')).toContain('9007199254740993');
-  const again = await rig.plan({ files: 'resource "terraform_data" "x" {\n  input = 9007199254740993\n}\n' });
+  expect((await env.state())!.bytes.toString('utf8')).toContain('9007199254740993');
+  const again = await env.plan({ files: 'resource "terraform_data" "x" {\n  input = 9007199254740993\n}\n' });
   await again.start();
-  expect(verdictOf(await again.result())).toEqual({ phase: 'planned', hasChanges: false });
+  expect(getOperationVerdict(await again.result())).toEqual({ phase: 'planned', hasChanges: false });
 });
 
-async function runnerOf({ paths }: Piece): Promise<number> {
+async function readRunnerPid({ paths }: TestOperation): Promise<number> {
   return (JSON.parse(await readFile(paths.lock, 'utf8')) as { pid: number }).pid;
 }

@@ -4,10 +4,10 @@ import { TERRAFORM_API } from '../../api/terraform/annotations.js';
 import { TERRAFORM_GROUP } from '../../api/terraform/kind-names.js';
 import type { TerraformRun } from '../../api/terraform/schema/run.js';
 import { grant } from '../support/accounts.js';
-import type { Rule } from '../support/accounts.js';
+import type { RbacRule } from '../support/accounts.js';
 import { openStack, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { iacObjects, refusalOf } from './support/iac-objects.js';
+import { iacObjects, getRejectionMessage } from './support/iac-objects.js';
 import type { IacObjects } from './support/iac-objects.js';
 
 let stack: Stack;
@@ -17,7 +17,7 @@ const files = (more: Record<string, string> = {}) => ({
 });
 const workspace = (more: object = {}) => ({ ...files(), serviceAccountName: 'infra', ...more });
 const run = (more: object = {}) => ({ workspaceRef: { name: 'app' }, ...more });
-const iac = (resources: string[], verbs: string[]): Rule => ({
+const iac = (resources: string[], verbs: string[]): RbacRule => ({
   apiGroups: [TERRAFORM_GROUP],
   resources,
   verbs,
@@ -26,10 +26,10 @@ const WRITE = iac(
   ['workspaces', 'terraformruns', 'runtasks', 'runtriggers', 'notificationtargets'],
   ['get', 'create', 'patch', 'delete'],
 );
-const USE: Rule = { apiGroups: [''], resources: ['serviceaccounts'], verbs: ['use'] };
+const USE: RbacRule = { apiGroups: [''], resources: ['serviceaccounts'], verbs: ['use'] };
 
 /** Creates a user with these permissions in the namespace. */
-async function person(...rules: Rule[]): Promise<{ name: string; as: IacObjects }> {
+async function createUser(...rules: RbacRule[]): Promise<{ name: string; as: IacObjects }> {
   const name = unique('person');
   if (rules.length > 0)
     await grant(stack.kube, { namespace: stack.namespace, name }, rules, { kind: 'User', name });
@@ -87,7 +87,9 @@ describe('invalid input is rejected with the path, the value and what is allowed
       /spec\.planTimeout: is "25h"; must be more than 0s and at most 24h/,
     ],
   ])('a workspace with %s [T1.2]', async (_, more, message) => {
-    expect(await refusalOf(admin.create('Workspace', unique('w'), workspace(more)))).toMatch(message);
+    expect(await getRejectionMessage(admin.create('Workspace', unique('w'), workspace(more)))).toMatch(
+      message,
+    );
   });
 
   it('ignores blocks in comments and heredocs [T1.2] [T5.3]', async () => {
@@ -99,20 +101,20 @@ describe('invalid input is rejected with the path, the value and what is allowed
 
   it('rejects a run with a missing workspace, a changed spec, or a missing or future request time [T1.3]', async () => {
     const gone = { workspaceRef: { name: 'gone' } };
-    expect(await refusalOf(admin.create('TerraformRun', unique('r'), gone))).toMatch(
+    expect(await getRejectionMessage(admin.create('TerraformRun', unique('r'), gone))).toMatch(
       /spec\.workspaceRef\.name: workspace ".*\/gone" not found/,
     );
     const tracked = { annotations: { 'argocd.argoproj.io/tracking-id': 'x' } };
-    expect(await refusalOf(admin.create('TerraformRun', unique('r'), run(), tracked))).toMatch(
+    expect(await getRejectionMessage(admin.create('TerraformRun', unique('r'), run(), tracked))).toMatch(
       /the run has no request time/,
     );
     const ahead = run({ requestedAt: '2999-01-01T00:00:00Z' });
-    expect(await refusalOf(admin.create('TerraformRun', unique('r'), ahead))).toMatch(
+    expect(await getRejectionMessage(admin.create('TerraformRun', unique('r'), ahead))).toMatch(
       /at most five minutes in the future/,
     );
     const name = unique('r');
     await admin.create('TerraformRun', name, run({ type: 'plan_only' }));
-    expect(await refusalOf(admin.change('TerraformRun', name, { description: 'other' }))).toMatch(
+    expect(await getRejectionMessage(admin.change('TerraformRun', name, { description: 'other' }))).toMatch(
       /the spec of a run (cannot be changed|is immutable)/,
     );
   });
@@ -121,7 +123,7 @@ describe('invalid input is rejected with the path, the value and what is allowed
     const name = unique('w');
     await admin.create('Workspace', name, workspace({ planOnly: true }));
     const spec = { workspaceRef: { name } };
-    expect(await refusalOf(admin.create('TerraformRun', unique('r'), spec))).toMatch(
+    expect(await getRejectionMessage(admin.create('TerraformRun', unique('r'), spec))).toMatch(
       /spec\.type: is plan_and_apply, but .* planOnly/,
     );
   });
@@ -129,76 +131,86 @@ describe('invalid input is rejected with the path, the value and what is allowed
 
 describe('permissions', () => {
   it("a run requires the verbs for its operations and use of its workspace's service account [T1.5]", async () => {
-    const planner = await person(WRITE, USE, iac(['workspaces'], ['plan']));
+    const planner = await createUser(WRITE, USE, iac(['workspaces'], ['plan']));
     await planner.as.create('TerraformRun', unique('r'), run({ type: 'plan_only' }));
-    expect(await refusalOf(planner.as.create('TerraformRun', unique('r'), run()))).toMatch(
+    expect(await getRejectionMessage(planner.as.create('TerraformRun', unique('r'), run()))).toMatch(
       /may not apply workspace ".*\/app".*grant the verb "apply" on workspaces\.iac\.drover\.dev\/app/,
     );
-    const applier = await person(WRITE, iac(['workspaces'], ['plan', 'apply']));
-    expect(await refusalOf(applier.as.create('TerraformRun', unique('r'), run({ isDestroy: true })))).toMatch(
-      /"destroy"/,
-    );
-    expect(await refusalOf(applier.as.create('TerraformRun', unique('r'), run()))).toMatch(
+    const applier = await createUser(WRITE, iac(['workspaces'], ['plan', 'apply']));
+    expect(
+      await getRejectionMessage(applier.as.create('TerraformRun', unique('r'), run({ isDestroy: true }))),
+    ).toMatch(/"destroy"/);
+    expect(await getRejectionMessage(applier.as.create('TerraformRun', unique('r'), run()))).toMatch(
       /may not use service account ".*\/infra"/,
     );
-    expect(await refusalOf(applier.as.create('Workspace', unique('w'), workspace()))).toMatch(
+    expect(await getRejectionMessage(applier.as.create('Workspace', unique('w'), workspace()))).toMatch(
       /service account/,
     );
-    const pooled = await person(WRITE, USE);
+    const pooled = await createUser(WRITE, USE);
     const spec = workspace({ executionMode: 'agent', agentPool: 'eu' });
-    expect(await refusalOf(pooled.as.create('Workspace', unique('w'), spec))).toMatch(/"use" on agentpools/);
+    expect(await getRejectionMessage(pooled.as.create('Workspace', unique('w'), spec))).toMatch(
+      /"use" on agentpools/,
+    );
   });
 
   it('locking and unlocking each require their own verb [T1.5]', async () => {
     const name = unique('w');
     await admin.create('Workspace', name, workspace());
-    const locker = await person(WRITE, USE, iac(['workspaces'], ['lock', 'update']));
+    const locker = await createUser(WRITE, USE, iac(['workspaces'], ['lock', 'update']));
     await locker.as.change('Workspace', name, { locked: true });
-    expect(await refusalOf(locker.as.change('Workspace', name, { locked: false }))).toMatch(/"unlock"/);
+    expect(await getRejectionMessage(locker.as.change('Workspace', name, { locked: false }))).toMatch(
+      /"unlock"/,
+    );
   });
 
   it("the plan verb alone cannot read secrets through a run's own configuration or variables [T1.7]", async () => {
-    const planner = await person(WRITE, USE, iac(['workspaces'], ['plan']));
+    const planner = await createUser(WRITE, USE, iac(['workspaces'], ['plan']));
     const own = run({ type: 'plan_only', ...files() });
-    expect(await refusalOf(planner.as.create('TerraformRun', unique('r'), own))).toMatch(
+    expect(await getRejectionMessage(planner.as.create('TerraformRun', unique('r'), own))).toMatch(
       /can read the secrets of its workspace: .*"update"/,
     );
     const variables = [{ key: 'AWS_PROFILE', value: 'x', variableType: 'environment' }];
     expect(
-      await refusalOf(planner.as.create('TerraformRun', unique('r'), run({ type: 'plan_only', variables }))),
+      await getRejectionMessage(
+        planner.as.create('TerraformRun', unique('r'), run({ type: 'plan_only', variables })),
+      ),
     ).toMatch(/secrets of its workspace/);
     const secret = [{ key: 'region', valueFrom: { secretKeyRef: { name: 'anything', key: 'password' } } }];
     expect(
-      await refusalOf(
+      await getRejectionMessage(
         planner.as.create('TerraformRun', unique('r'), run({ type: 'plan_only', variables: secret })),
       ),
     ).toMatch(/secrets of its workspace/);
-    const author = await person(WRITE, USE, iac(['workspaces'], ['plan', 'update']));
+    const author = await createUser(WRITE, USE, iac(['workspaces'], ['plan', 'update']));
     await author.as.create('TerraformRun', unique('r'), own);
   });
 
   it('a global task needs update on all workspaces of the namespace [T1.7]', async () => {
     const spec = { endpointUrl: 'https://tasks.example.com/', isGlobal: true };
-    const one = await person(WRITE, { ...iac(['workspaces'], ['update']), resourceNames: ['app'] });
-    expect(await refusalOf(one.as.create('RunTask', unique('t'), spec))).toMatch(/update all workspaces/);
+    const one = await createUser(WRITE, { ...iac(['workspaces'], ['update']), resourceNames: ['app'] });
+    expect(await getRejectionMessage(one.as.create('RunTask', unique('t'), spec))).toMatch(
+      /update all workspaces/,
+    );
     await one.as.create('RunTask', unique('t'), { ...spec, isGlobal: false });
-    const all = await person(WRITE, iac(['workspaces'], ['update']));
+    const all = await createUser(WRITE, iac(['workspaces'], ['update']));
     await all.as.create('RunTask', unique('t'), spec);
   });
 
   it('a global target needs update on all workspaces, and setting a service account needs the use verb [T1.5] [T1.7]', async () => {
     const spec = { endpointUrl: 'https://tasks.example.com/' };
     const target = { ...spec, notificationType: 'webhook' };
-    const some = await person(WRITE);
+    const some = await createUser(WRITE);
     expect(
-      await refusalOf(some.as.create('NotificationTarget', unique('n'), { ...target, isGlobal: true })),
+      await getRejectionMessage(
+        some.as.create('NotificationTarget', unique('n'), { ...target, isGlobal: true }),
+      ),
     ).toMatch(/update all workspaces/);
     for (const [kind, own] of [
       ['RunTask', spec],
       ['NotificationTarget', target],
     ] as const) {
       const keyed = { ...own, serviceAccountName: 'infra' };
-      expect(await refusalOf(some.as.create(kind, unique('k'), keyed))).toMatch(
+      expect(await getRejectionMessage(some.as.create(kind, unique('k'), keyed))).toMatch(
         /may not use service account ".*\/infra"/,
       );
       await some.as.create(kind, unique('k'), own);
@@ -209,9 +221,9 @@ describe('permissions', () => {
     const name = unique('w');
     await admin.create('Workspace', name, workspace(), { finalizers: ['example.com/stays'] });
     await admin.delete('Workspace', name);
-    const author = await person(WRITE, { ...USE, resourceNames: ['infra'] });
+    const author = await createUser(WRITE, { ...USE, resourceNames: ['infra'] });
     expect(
-      await refusalOf(author.as.change('Workspace', name, { serviceAccountName: 'cluster-admin' })),
+      await getRejectionMessage(author.as.change('Workspace', name, { serviceAccountName: 'cluster-admin' })),
     ).toMatch(/may not use service account ".*\/cluster-admin"/);
     await author.as.change('Workspace', name, { lockReason: 'nobody works here' });
     const key = { apiVersion: TERRAFORM_API, kind: 'Workspace', namespace: stack.namespace, name };
@@ -220,11 +232,11 @@ describe('permissions', () => {
 
   it('a trigger needs trigger on its source and apply on its target [T12.1]', async () => {
     const spec = { source: { name: 'app' }, target: { name: 'next' } };
-    const half = await person(WRITE, iac(['workspaces'], ['trigger']));
-    expect(await refusalOf(half.as.create('RunTrigger', unique('t'), spec))).toMatch(
+    const half = await createUser(WRITE, iac(['workspaces'], ['trigger']));
+    expect(await getRejectionMessage(half.as.create('RunTrigger', unique('t'), spec))).toMatch(
       /"apply" on workspaces.*\/next/,
     );
-    const whole = await person(WRITE, iac(['workspaces'], ['trigger', 'apply']));
+    const whole = await createUser(WRITE, iac(['workspaces'], ['trigger', 'apply']));
     const made = await whole.as.create('RunTrigger', unique('t'), spec, {
       annotations: { 'iac.drover.dev/requested-by': 'somebody' },
     });
@@ -240,12 +252,12 @@ it('rejects a trigger that closes a cycle, and names the cycle [T12.2]', async (
   await expect
     .poll(
       () =>
-        refusalOf(admin.create('RunTrigger', 'closing', { source: { name: b }, target: { name: a } })).catch(
-          async () => {
-            await admin.delete('RunTrigger', 'closing');
-            return '';
-          },
-        ),
+        getRejectionMessage(
+          admin.create('RunTrigger', 'closing', { source: { name: b }, target: { name: a } }),
+        ).catch(async () => {
+          await admin.delete('RunTrigger', 'closing');
+          return '';
+        }),
       { timeout: 20_000 },
     )
     .toContain(`${namespace}/${b} -> ${namespace}/${a} -> ${namespace}/${b}`);
@@ -271,17 +283,17 @@ describe('requests', () => {
   });
 
   it("are removed from the object and recorded, and a run's requester may cancel it [T1.5] [T1.8]", async () => {
-    const planner = await person(WRITE, USE, iac(['workspaces'], ['plan']));
+    const planner = await createUser(WRITE, USE, iac(['workspaces'], ['plan']));
     const name = unique('r');
     await planner.as.create('TerraformRun', name, run({ type: 'plan_only' }));
-    const other = await person(WRITE);
+    const other = await createUser(WRITE);
     const cancel = { 'iac.drover.dev/cancel': 'true' };
-    expect(await refusalOf(other.as.annotate('TerraformRun', name, cancel))).toMatch(
+    expect(await getRejectionMessage(other.as.annotate('TerraformRun', name, cancel))).toMatch(
       /may not cancel workspace/,
     );
     // Claiming to be the requester in the same patch does not help.
     const claim = { ...cancel, 'iac.drover.dev/requested-by': other.name };
-    expect(await refusalOf(other.as.annotate('TerraformRun', name, claim))).toMatch(
+    expect(await getRejectionMessage(other.as.annotate('TerraformRun', name, claim))).toMatch(
       /may not cancel workspace/,
     );
     const asked = await planner.as.annotate('TerraformRun', name, cancel);
@@ -296,21 +308,21 @@ describe('requests', () => {
     const name = unique('r');
     await admin.create('TerraformRun', name, run());
     const ask = (verb: string, text: string) =>
-      refusalOf(admin.annotate('TerraformRun', name, { [`iac.drover.dev/${verb}`]: text }));
+      getRejectionMessage(admin.annotate('TerraformRun', name, { [`iac.drover.dev/${verb}`]: text }));
     expect(await ask('approve', 'yes')).toMatch(/iac\.drover\.dev\/approve is "yes"; expected DIGEST/);
     expect(await ask('approve', 'a1b2c3d4e5f6')).toMatch(/no plan is waiting for approval/);
     expect(await ask('cancel', 'please')).toMatch(/expected true, or interrupt/);
     expect(await ask('trigger', 'app')).toMatch(/expected NAME=on or NAME=off/);
     const early = { annotations: { 'iac.drover.dev/cancel': 'true' } };
-    expect(await refusalOf(admin.create('TerraformRun', unique('r'), run(), early))).toMatch(
+    expect(await getRejectionMessage(admin.create('TerraformRun', unique('r'), run(), early))).toMatch(
       /create the object first/,
     );
   });
 
   it('on a workspace require the unlock verb [T1.5] [T1.8]', async () => {
-    const somebody = await person(WRITE);
+    const unprivileged = await createUser(WRITE);
     const resolve = { 'iac.drover.dev/resolve': 'repaired' };
-    expect(await refusalOf(somebody.as.annotate('Workspace', 'app', resolve))).toMatch(
+    expect(await getRejectionMessage(unprivileged.as.annotate('Workspace', 'app', resolve))).toMatch(
       /may not unlock workspace/,
     );
     const asked = await admin.annotate('Workspace', 'app', resolve);

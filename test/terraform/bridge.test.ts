@@ -7,10 +7,10 @@ import type { Workspace } from '../../api/terraform/schema/workspace.js';
 import { drover } from '../support/drover.js';
 import { openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { iacObjects, refusalOf } from './support/iac-objects.js';
+import { iacObjects, getRejectionMessage } from './support/iac-objects.js';
 import type { IacObjects } from './support/iac-objects.js';
 
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 let stack: Stack;
 let iac: IacObjects;
 beforeAll(async () => {
@@ -26,7 +26,7 @@ beforeAll(async () => {
 afterAll(() => stack.close());
 
 const CONFIGURATION = { files: { 'main.tf': 'resource "terraform_data" "a" {\n  input = "one"\n}\n' } };
-const makeWorkspace = async (more: object = {}): Promise<string> => {
+const createWorkspace = async (more: object = {}): Promise<string> => {
   const name = unique('w');
   const spec = {
     configuration: CONFIGURATION,
@@ -37,24 +37,27 @@ const makeWorkspace = async (more: object = {}): Promise<string> => {
   await iac.create('Workspace', name, spec);
   return name;
 };
-const makeRun = async (workspace: string, more: object = {}): Promise<string> => {
+const createRun = async (workspace: string, more: object = {}): Promise<string> => {
   const name = unique('r');
   await iac.create('TerraformRun', name, { workspaceRef: { name: workspace }, ...more });
   return name;
 };
-const untilRun = (name: string, what: (run: TerraformRun) => boolean): Promise<TerraformRun | undefined> =>
+const untilRun = (
+  name: string,
+  predicate: (run: TerraformRun) => boolean,
+): Promise<TerraformRun | undefined> =>
   poll(
     () => iac.get<TerraformRun>('TerraformRun', name),
-    (run) => run !== undefined && what(run),
-    PATIENCE_MS,
+    (run) => run !== undefined && predicate(run),
+    TIMEOUT_MS,
   );
-const ends = ['success', 'planned_and_finished', 'applied', 'failed', 'cancelled', 'apply_unknown'];
-const ended = (name: string) => untilRun(name, ({ status }) => ends.includes(status?.phase ?? ''));
-const untilWorkspace = (name: string, what: (workspace: Workspace) => boolean) =>
+const FINAL_PHASES = ['success', 'planned_and_finished', 'applied', 'failed', 'cancelled', 'apply_unknown'];
+const ended = (name: string) => untilRun(name, ({ status }) => FINAL_PHASES.includes(status?.phase ?? ''));
+const untilWorkspace = (name: string, predicate: (workspace: Workspace) => boolean) =>
   poll(
     () => iac.get<Workspace>('Workspace', name),
-    (workspace) => workspace !== undefined && what(workspace),
-    PATIENCE_MS,
+    (workspace) => workspace !== undefined && predicate(workspace),
+    TIMEOUT_MS,
   );
 const conditionOf = (
   object: { status?: { conditions?: { type: string; status: string; reason: string }[] } } | undefined,
@@ -69,20 +72,22 @@ describe('a run', () => {
     'is planned, approved by annotation and applied, and its workspace reflects it and cannot be deleted while it has resources [T3.1] [T3.6] [T3.7] [T4.2] [T6.5]',
     { timeout: 300_000 },
     async () => {
-      const workspace = await makeWorkspace();
+      const workspace = await createWorkspace();
       const ready = await untilWorkspace(
         workspace,
         (now) => conditionOf(now, 'Ready') === 'True Valid' && now.status?.temporal !== undefined,
       );
       expect(ready?.status?.temporal).toMatchObject({ epoch: 1 });
-      const name = await makeRun(workspace);
+      const name = await createRun(workspace);
       const pending = await untilRun(name, ({ status }) => status?.phase === 'apply_pending');
       expect(pending?.status).toMatchObject({ changesAdd: 1, changesChange: 0, changesDestroy: 0 });
       expect(conditionOf(pending, 'Approved')).toBe('False ApprovalPending');
       await untilWorkspace(workspace, ({ status }) => status?.lock?.kind === 'run');
       const approve = (text: string) =>
         iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': text });
-      expect(await refusalOf(approve('0123456789ab'))).toMatch(/digest \S+ does not match the pending plan/);
+      expect(await getRejectionMessage(approve('0123456789ab'))).toMatch(
+        /digest \S+ does not match the pending plan/,
+      );
       const digest = pending?.status?.planDigest?.slice(0, 12) ?? '';
       await approve(`${digest} looks right`);
       const applied = await ended(name);
@@ -97,14 +102,14 @@ describe('a run', () => {
         ({ status }) => status?.lock === undefined && status?.stateVersion?.resourceCount === 1,
       );
       expect(after?.status?.stateVersion?.serial).toBeGreaterThan(0);
-      expect(await refusalOf(approve(`${digest} late`))).toMatch(
+      expect(await getRejectionMessage(approve(`${digest} late`))).toMatch(
         /the run is applied and no longer accepts requests/,
       );
 
-      expect(await refusalOf(iac.delete('Workspace', workspace))).toMatch(
+      expect(await getRejectionMessage(iac.delete('Workspace', workspace))).toMatch(
         /its state has 1 resources; destroy them/,
       );
-      const destroy = await makeRun(workspace, { isDestroy: true });
+      const destroy = await createRun(workspace, { isDestroy: true });
       const waiting = await untilRun(destroy, ({ status }) => status?.phase === 'apply_pending');
       const destroying = waiting?.status?.planDigest?.slice(0, 12) ?? '';
       await iac.annotate('TerraformRun', destroy, { 'iac.drover.dev/approve': destroying });
@@ -114,7 +119,7 @@ describe('a run', () => {
       await poll(
         () => iac.get('Workspace', workspace),
         (now) => now === undefined,
-        PATIENCE_MS,
+        TIMEOUT_MS,
       );
     },
   );
@@ -123,12 +128,14 @@ describe('a run', () => {
     'cannot be approved by its requester if the workspace forbids it, and ends when rejected [T6.4] [T6.5]',
     { timeout: 200_000 },
     async () => {
-      const workspace = await makeWorkspace({ approval: { excludeRequester: true } });
-      const name = await makeRun(workspace);
+      const workspace = await createWorkspace({ approval: { excludeRequester: true } });
+      const name = await createRun(workspace);
       const pending = await untilRun(name, ({ status }) => status?.phase === 'apply_pending');
       const digest = pending?.status?.planDigest?.slice(0, 12) ?? '';
       const approving = iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': digest });
-      expect(await refusalOf(approving)).toMatch(/does not allow requesters to approve their own runs/);
+      expect(await getRejectionMessage(approving)).toMatch(
+        /does not allow requesters to approve their own runs/,
+      );
       await iac.annotate('TerraformRun', name, { 'iac.drover.dev/reject': `${digest} not now` });
       const rejected = await ended(name);
       expect(rejected?.status).toMatchObject({ phase: 'cancelled', reason: 'Rejected' });
@@ -141,19 +148,19 @@ describe('a run', () => {
     { timeout: 300_000 },
     async () => {
       const [source, target] = [
-        await makeWorkspace({ autoApply: true }),
-        await makeWorkspace({ autoApply: true }),
+        await createWorkspace({ autoApply: true }),
+        await createWorkspace({ autoApply: true }),
       ];
       const trigger = unique('t');
       await iac.create('RunTrigger', trigger, { source: { name: source }, target: { name: target } });
       await poll(
         () => iac.get<RunTrigger>('RunTrigger', trigger),
         (now) => conditionOf(now, 'Ready') === 'True Valid',
-        PATIENCE_MS,
+        TIMEOUT_MS,
       );
       const broken = unique('t');
       await iac.create('RunTrigger', broken, { source: { name: 'gone' }, target: { name: target } });
-      const name = await makeRun(source);
+      const name = await createRun(source);
       const applied = await ended(name);
       expect(applied?.status).toMatchObject({
         phase: 'applied',
@@ -164,7 +171,7 @@ describe('a run', () => {
       await poll(
         () => iac.get<RunTrigger>('RunTrigger', broken),
         (now) => conditionOf(now, 'Ready') === 'False WorkspaceNotFound',
-        PATIENCE_MS,
+        TIMEOUT_MS,
       );
     },
   );
@@ -173,8 +180,8 @@ describe('a run', () => {
     'requires an acknowledgment if the workspace changed after the plan [T6.5]',
     { timeout: 200_000 },
     async () => {
-      const workspace = await makeWorkspace();
-      const name = await makeRun(workspace);
+      const workspace = await createWorkspace();
+      const name = await createRun(workspace);
       const pending = await untilRun(name, ({ status }) => status?.phase === 'apply_pending');
       await iac.change('Workspace', workspace, { variables: [{ key: 'size', value: '2' }] });
       const digest = pending?.status?.planDigest?.slice(0, 12) ?? '';
@@ -198,7 +205,7 @@ describe('a run', () => {
           ),
         ({ items }) =>
           items.some(({ reason, regarding }) => reason === 'Acknowledge' && regarding?.name === name),
-        PATIENCE_MS,
+        TIMEOUT_MS,
       );
       await approve(`${digest} ack=WorkspaceChanged seen`);
       expect((await ended(name))?.status?.phase).toBe('applied');
@@ -209,10 +216,10 @@ describe('a run', () => {
     'can be cancelled by annotation, and is removed when deleted [T15.4]',
     { timeout: 200_000 },
     async () => {
-      const workspace = await makeWorkspace();
-      const first = await makeRun(workspace);
+      const workspace = await createWorkspace();
+      const first = await createRun(workspace);
       await untilRun(first, ({ status }) => status?.phase === 'apply_pending');
-      const second = await makeRun(workspace);
+      const second = await createRun(workspace);
       await untilRun(second, ({ status }) => status?.temporal !== undefined);
       await iac.annotate('TerraformRun', second, { 'iac.drover.dev/cancel': 'true' });
       expect((await ended(second))?.status?.phase).toBe('cancelled');
@@ -220,14 +227,14 @@ describe('a run', () => {
       await poll(
         () => iac.get('TerraformRun', first),
         (now) => now === undefined,
-        PATIENCE_MS,
+        TIMEOUT_MS,
       );
       await untilWorkspace(workspace, ({ status }) => status?.lock === undefined);
     },
   );
 
   it('does not start if it is a restored copy [T1.3]', { timeout: 100_000 }, async () => {
-    const workspace = await makeWorkspace();
+    const workspace = await createWorkspace();
     const name = unique('r');
     const labels = { 'velero.io/restore-name': 'x' };
     await iac.create('TerraformRun', name, { workspaceRef: { name: workspace } }, { labels });
@@ -238,8 +245,8 @@ describe('a run', () => {
     'is settled by its workspace when its workflow is terminated, and frees the slot [T16.3]',
     { timeout: 200_000 },
     async () => {
-      const workspace = await makeWorkspace();
-      const name = await makeRun(workspace);
+      const workspace = await createWorkspace();
+      const name = await createRun(workspace);
       const pending = await untilRun(name, ({ status }) => status?.phase === 'apply_pending');
       await stack.temporal.workflow
         .getHandle(pending?.status?.temporal?.workflowId ?? '')
@@ -253,8 +260,8 @@ describe('a run', () => {
     'releases its slot and server data after its object is force-deleted and its workflow is terminated [T3.4] [T5.1] [T16.3]',
     { timeout: 200_000 },
     async () => {
-      const workspace = await makeWorkspace();
-      const name = await makeRun(workspace);
+      const workspace = await createWorkspace();
+      const name = await createRun(workspace);
       const pending = await untilRun(name, ({ status }) => status?.phase === 'apply_pending');
       const held = await untilWorkspace(workspace, ({ status }) => status?.lock?.kind === 'run');
       await iac.annotate('TerraformRun', name, { [IAC_ANNOTATIONS.forceDelete]: 'true' });
@@ -262,14 +269,14 @@ describe('a run', () => {
       await poll(
         () => iac.get('TerraformRun', name),
         (now) => now === undefined,
-        PATIENCE_MS,
+        TIMEOUT_MS,
       );
       const { workflow } = stack.temporal;
       await workflow.getHandle(pending?.status?.temporal?.workflowId ?? '').terminate('by a test');
       // The workspace reconciles every ten minutes, and whenever any sender signals that a run has released the slot.
       const { workflowId = '' } = held?.status?.temporal ?? {};
       await workflow.getHandle(workflowId).signal('released', { run: pending?.metadata.uid });
-      const next = await makeRun(workspace);
+      const next = await createRun(workspace);
       expect((await untilRun(next, ({ status }) => status?.phase === 'apply_pending'))?.status).toMatchObject(
         { changesAdd: 1 },
       );
@@ -280,7 +287,7 @@ describe('a run', () => {
     "gains nothing from a forged grant while the store's state is older than the last observed state [T9.5] [SEC15]",
     { timeout: 200_000 },
     async () => {
-      const workspace = await makeWorkspace();
+      const workspace = await createWorkspace();
       await untilWorkspace(workspace, (now) => conditionOf(now, 'Ready') === 'True Valid');
       const key = {
         apiVersion: TERRAFORM_API,
@@ -291,7 +298,7 @@ describe('a run', () => {
       const stateVersion = { serial: 7, lineage: 'l', turn: 3, resourceCount: 1 };
       await stack.kube.patch(key, { status: { stateVersion } }, { kind: 'merge', subresource: 'status' });
       await untilWorkspace(workspace, (now) => conditionOf(now, 'Ready') === 'False StateWentBack');
-      const name = await makeRun(workspace);
+      const name = await createRun(workspace);
       const waiting = await untilRun(name, ({ status }) => status?.temporal !== undefined);
       const handle = stack.temporal.workflow.getHandle(waiting?.status?.temporal?.workflowId ?? '');
       await handle.signal('granted', { run: waiting?.metadata.uid });

@@ -7,10 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { drover, type Ended } from '../support/drover.js';
+import { drover, type CliResult } from '../support/drover.js';
 import { servers } from '../support/servers.js';
 import { openStack, type Stack } from '../support/stack.js';
-import { terraformHere } from './support/rig.js';
+import { findLocalTerraform } from './support/rig.js';
 
 const run = promisify(execFile);
 const NETWORK = `
@@ -26,7 +26,7 @@ let stack: Stack;
 let folder: string;
 let engine: string;
 beforeAll(async () => {
-  engine = (await terraformHere()).path;
+  engine = (await findLocalTerraform()).path;
   stack = await openStack('tfcli');
   folder = await mkdtemp(join(tmpdir(), 'drover-tfcli-'));
   await stack.create({
@@ -41,15 +41,15 @@ afterAll(async () => {
   await stack.close();
 });
 
-const tf = (...args: string[]): Promise<Ended> => drover('tf', ...args, '-n', stack.namespace);
+const tf = (...args: string[]): Promise<CliResult> => drover('tf', ...args, '-n', stack.namespace);
 /** Runs a command and asserts its exit code. @returns the standard output */
-async function ends(code: number, ...args: string[]): Promise<string> {
+async function expectExit(code: number, ...args: string[]): Promise<string> {
   const ended = await tf(...args);
   expect(ended.code, `tf ${args.join(' ')}: ${ended.out}${ended.err}`).toBe(code);
   return ended.out;
 }
-const digestOf = async (name: string): Promise<string> =>
-  (JSON.parse(await ends(0, 'get', 'runs', '-o', 'json')) as RunList).items.find(
+const getPlanDigest = async (name: string): Promise<string> =>
+  (JSON.parse(await expectExit(0, 'get', 'runs', '-o', 'json')) as RunList).items.find(
     ({ metadata }) => metadata.name === name,
   )?.status.planDigest ?? '';
 interface RunList {
@@ -63,83 +63,86 @@ describe('drover tf', () => {
     expect(planned.err).toContain('the run needs user action: its plan needs approval');
     expect(planned.out).toContain('2 to create, 0 to change, 0 to destroy');
 
-    const shown = await ends(0, 'describe', 'first');
+    const shown = await expectExit(0, 'describe', 'first');
     expect(shown).toContain('create  terraform_data.net["a b"]');
     expect(shown).toContain('any user with the approve verb on the workspace');
-    const digest = await digestOf('first');
+    const digest = await getPlanDigest('first');
     expect(shown).toContain(digest);
     expect(shown).toContain(`tf approve first --digest ${digest.slice(0, 12)}`);
-    expect(await ends(0, 'describe', 'workspace/network')).toMatch(/Held by: +run .*first/);
+    expect(await expectExit(0, 'describe', 'workspace/network')).toMatch(/Held by: +run .*first/);
 
     const wrong = await tf('approve', 'first', '--digest', '0123456789ab', '--yes');
     expect(wrong).toMatchObject({ code: 3 });
     expect(wrong.err).toContain('not 0123456789ab');
-    const unasked = await tf('approve', 'first');
-    expect(unasked).toMatchObject({ code: 4 });
-    expect(unasked.err).toContain('confirmation is required');
+    const unconfirmed = await tf('approve', 'first');
+    expect(unconfirmed).toMatchObject({ code: 4 });
+    expect(unconfirmed.err).toContain('confirmation is required');
 
-    const applied = await ends(0, 'approve', 'first', '--comment', 'as agreed', '--watch', '--yes');
+    const applied = await expectExit(0, 'approve', 'first', '--comment', 'as agreed', '--watch', '--yes');
     expect(applied).toMatch(/approved by \S+: as agreed/);
     expect(applied).toContain('applied');
-    expect(await ends(0, 'describe', 'first')).toContain('site = "north"');
+    expect(await expectExit(0, 'describe', 'first')).toContain('site = "north"');
   });
 
   it("shows the engine's logs and the changes of a plan-only run", async () => {
-    const log = await ends(0, 'logs', 'first', '-f');
+    const log = await expectExit(0, 'logs', 'first', '-f');
     expect(log).toContain('terraform_data.net["a b"]: Creation complete');
-    expect(await ends(0, 'logs', 'first', '--operation', 'apply', '--raw')).toContain(
+    expect(await expectExit(0, 'logs', 'first', '--operation', 'apply', '--raw')).toContain(
       '"type":"apply_complete"',
     );
-    const planned = await ends(0, 'plan', 'network', '--var', 'site=south', '--yes');
+    const planned = await expectExit(0, 'plan', 'network', '--var', 'site=south', '--yes');
     expect(planned).toContain('0 to create, 2 to change, 0 to destroy');
-    expect(await ends(0, 'get')).toMatch(/^first +network +plan_and_apply +applied/m);
+    expect(await expectExit(0, 'get')).toMatch(/^first +network +plan_and_apply +applied/m);
   });
 
   it('exits with 2 if the plan is rejected, and with 5 while the workspace is locked', async () => {
-    await ends(5, 'run', 'network', '--var', 'site=east', '--name', 'rejected', '--yes');
-    await ends(0, 'reject', 'rejected', '--comment', 'not now', '--yes');
-    expect(await ends(2, 'watch', 'rejected')).toContain('Rejected');
+    await expectExit(5, 'run', 'network', '--var', 'site=east', '--name', 'rejected', '--yes');
+    await expectExit(0, 'reject', 'rejected', '--comment', 'not now', '--yes');
+    expect(await expectExit(2, 'watch', 'rejected')).toContain('Rejected');
 
-    await ends(0, 'lock', 'network', '--reason', 'freeze', '--yes');
+    await expectExit(0, 'lock', 'network', '--reason', 'freeze', '--yes');
     const waits = await tf('plan', 'network', '--name', 'held', '--yes');
     expect(waits.code, waits.err).toBe(5);
     expect(waits.err).toContain('tf unlock network');
     expect((await tf('lock', 'network', '--yes')).err).toContain('is already locked');
-    await ends(0, 'unlock', 'network', '--yes');
-    await ends(0, 'watch', 'held');
+    await expectExit(0, 'unlock', 'network', '--yes');
+    await expectExit(0, 'watch', 'held');
   });
 
   it("lets a user's own engine modify the state, and rolls the state back", async () => {
-    const versions = await ends(0, 'state', 'versions', 'network');
+    const versions = await expectExit(0, 'state', 'versions', 'network');
     expect(versions).toMatch(/final/);
     const file = join(folder, 'pulled.tfstate');
-    await ends(0, 'state', 'pull', 'network', '--file', file);
+    await expectExit(0, 'state', 'pull', 'network', '--file', file);
     expect((await stat(file)).mode & 0o777).toBe(0o600);
     const pulled = JSON.parse(await readFile(file, 'utf8')) as { serial: number };
 
-    const { stdout: block } = { stdout: await ends(0, 'env', 'network', '--block') };
+    const { stdout: block } = { stdout: await expectExit(0, 'env', 'network', '--block') };
     await writeFile(join(folder, 'main.tf'), NETWORK);
     await writeFile(join(folder, 'backend_override.tf'), block);
-    const variables = JSON.parse(await ends(0, 'env', 'network', '-o', 'json')) as Record<string, string>;
+    const variables = JSON.parse(await expectExit(0, 'env', 'network', '-o', 'json')) as Record<
+      string,
+      string
+    >;
     const env = { PATH: process.env.PATH, HOME: folder, ...variables };
     await run(engine, ['init', '-input=false'], { cwd: folder, env });
     const { stdout: list } = await run(engine, ['state', 'list'], { cwd: folder, env });
     expect(list.trim().split('\n')).toEqual(['terraform_data.net["a b"]', 'terraform_data.net["edge/1"]']);
     await run(engine, ['state', 'rm', 'terraform_data.net["a b"]'], { cwd: folder, env });
 
-    const diff = await ends(0, 'state', 'diff', 'network');
+    const diff = await expectExit(0, 'state', 'diff', 'network');
     expect(diff.trim()).toBe('- terraform_data.net["a b"]');
-    const all = JSON.parse(await ends(0, 'state', 'versions', 'network', '-o', 'json')) as {
+    const all = JSON.parse(await expectExit(0, 'state', 'versions', 'network', '-o', 'json')) as {
       version: number;
       kind: string;
       serial: number;
     }[];
     const before = all.find(({ kind, serial }) => kind === 'final' && serial === pulled.serial);
-    expect(JSON.parse(await ends(0, 'state', 'pull', 'network', '--at', String(before?.version)))).toEqual(
-      pulled,
-    );
-    await ends(0, 'state', 'rollback', 'network', '--to', String(before?.version), '--yes');
-    const after = await ends(0, 'state', 'pull', 'network');
+    expect(
+      JSON.parse(await expectExit(0, 'state', 'pull', 'network', '--at', String(before?.version))),
+    ).toEqual(pulled);
+    await expectExit(0, 'state', 'rollback', 'network', '--to', String(before?.version), '--yes');
+    const after = await expectExit(0, 'state', 'pull', 'network');
     expect(JSON.parse(after)).toMatchObject({ serial: (all[0]?.serial ?? 0) + 1 });
     expect(after).toContain('a b');
 
@@ -148,8 +151,8 @@ describe('drover tf', () => {
     expect(stale.err).toContain('the state was not stored');
     const raised = { ...(JSON.parse(after) as { serial: number }), serial: 99 };
     await writeFile(file, JSON.stringify(raised));
-    await ends(0, 'state', 'push', 'network', '--file', file, '--yes');
-    await ends(0, 'state', 'unlock', 'network', '--yes');
+    await expectExit(0, 'state', 'push', 'network', '--file', file, '--yes');
+    await expectExit(0, 'state', 'unlock', 'network', '--yes');
   });
 
   it('tests whether a run task responds', async () => {
@@ -169,8 +172,8 @@ describe('drover tf', () => {
           metadata: { name, namespace: stack.namespace },
           spec: { endpointUrl: `http://127.0.0.1:${port}/${name}` },
         });
-      expect(await ends(0, 'test', 'good')).toContain('run task good responded');
-      expect(await ends(1, 'test', 'bad')).toContain('run task bad failed the test: NotAnswered');
+      expect(await expectExit(0, 'test', 'good')).toContain('run task good responded');
+      expect(await expectExit(1, 'test', 'bad')).toContain('run task bad failed the test: NotAnswered');
       expect(asked).toEqual(expect.arrayContaining(['/good', '/bad']));
     } finally {
       service.close();
@@ -191,11 +194,11 @@ describe('drover tf', () => {
     expect(unknown.err).toContain('did you mean "first"?');
     expect(await tf('cancel', 'first', '--yes')).toMatchObject({ code: 3 });
     expect(await tf('run', 'network', '--var', 'novalue', '--yes')).toMatchObject({ code: 64 });
-    const stranger = await tf('logs', 'first', '--account', 'nobody');
-    expect(stranger).toMatchObject({ code: 3 });
-    expect(stranger.err).toContain('ServiceAccount "nobody" not found');
-    const poor = await tf('state', 'pull', 'network', '--account', 'default');
-    expect(poor).toMatchObject({ code: 3 });
-    expect(poor.err).toContain('request to drover-server failed (403)');
+    const missingAccount = await tf('logs', 'first', '--account', 'nobody');
+    expect(missingAccount).toMatchObject({ code: 3 });
+    expect(missingAccount.err).toContain('ServiceAccount "nobody" not found');
+    const unauthorized = await tf('state', 'pull', 'network', '--account', 'default');
+    expect(unauthorized).toMatchObject({ code: 3 });
+    expect(unauthorized.err).toContain('request to drover-server failed (403)');
   });
 });

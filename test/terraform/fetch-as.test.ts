@@ -9,35 +9,35 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEgressPolicy } from '../../activities/core/egress.js';
 import { createIdentityCheck } from '../../activities/core/identity.js';
-import { fetchRun } from '../../activities/terraform/fetch/fetch.js';
+import { fetchRunInputs } from '../../activities/terraform/fetch/fetch.js';
 import { openIacServer, type IacServer } from '../../activities/terraform/iac-server.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import type { RunPin } from '../../api/terraform/run-pin.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
-import { mintToken } from '../../components/terraform/shared/server-tokens.js';
+import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
 import { createAccount } from '../support/accounts.js';
-import { openBench, type Bench } from '../support/life.js';
+import { openActionTestEnvironment, type ActionTestEnvironment } from '../support/life.js';
 import { servers } from '../support/servers.js';
 import { GIT_HOST, startGitServer, type GitServer } from './support/git-server.js';
-import { good, startOwnServer, type OwnServer } from './support/own-server.js';
+import { expectOk, startTestStateServer, type TestStateServer } from './support/own-server.js';
 
 const CANARY = 'canary-of-the-password';
 const FILES = { files: { 'main.tf': 'output "x" { value = 1 }\n' } };
 const READER = 'reader';
 
 let folder: string;
-let server: OwnServer;
+let server: TestStateServer;
 let iac: IacServer;
 let git: GitServer;
-let bench: Bench;
+let env: ActionTestEnvironment;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-fetch-as-'));
-  server = await startOwnServer({ folder: join(folder, 'server') });
-  const text = await mintToken(server.ring, { purpose: 'worker', id: '' });
+  server = await startTestStateServer({ folder: join(folder, 'server') });
+  const text = await mintServerToken(server.keyring, { purpose: 'worker', id: '' });
   iac = await openIacServer({ url: server.url }, { kind: 'text', text });
   git = await startGitServer(join(folder, 'git'));
-  bench = await openBench(servers.kubeconfig);
-  const { kube, namespace } = bench;
+  env = await openActionTestEnvironment(servers.kubeconfig);
+  const { kube, namespace } = env;
   const readable = { apiGroups: [''], resources: ['secrets', 'configmaps'], verbs: ['get'] };
   await createAccount(kube, { namespace, name: READER }, [readable]);
   await createAccount(kube, { namespace, name: 'nobody' }, []);
@@ -63,7 +63,7 @@ afterAll(async () => {
   iac.close();
   await server.close();
   await git.close();
-  await bench.close();
+  await env.close();
   await rm(folder, { recursive: true, force: true });
 });
 
@@ -73,7 +73,7 @@ async function fetch(
   { controllerIdentity = false, account }: { controllerIdentity?: boolean; account?: string } = {},
 ) {
   const run = randomUUID();
-  const { kube, namespace } = bench;
+  const { kube, namespace } = env;
   const pin: RunPin = {
     run,
     workspace: randomUUID(),
@@ -97,8 +97,8 @@ async function fetch(
       ...(account !== undefined && { account }),
     },
   };
-  await good(server.bridge('PUT', `/runs/v1/${run}/pin`, JSON.parse(JSON.stringify(pin))));
-  const answer = await fetchRun(
+  await expectOk(server.bridge('PUT', `/runs/v1/${run}/pin`, JSON.parse(JSON.stringify(pin))));
+  const answer = await fetchRunInputs(
     {
       server: iac,
       cluster: { kube, confirmIdentity: createIdentityCheck(), controllerIdentity },
@@ -184,9 +184,9 @@ describe('git credentials', () => {
     await git.commit(FILES.files);
     const expected = `Basic ${Buffer.from(`user:${CANARY}`).toString('base64')}`;
     const seen: string[] = [];
-    git.instead = (request, response) => {
+    git.intercept = (request, response) => {
       if (request.headers.authorization === expected) return false;
-      void processes().then((texts) => {
+      void readGitProcesses().then((texts) => {
         seen.push(...texts);
         response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
       });
@@ -194,25 +194,25 @@ describe('git credentials', () => {
     };
     const { answer } = await fetch(at('login'));
     expect(answer).toMatchObject({ kind: 'fetched', commit: expect.stringMatching(/^[0-9a-f]{40}$/) });
-    expect(git.asked.some(({ authorization }) => authorization === expected)).toBe(true);
+    expect(git.requests.some(({ authorization }) => authorization === expected)).toBe(true);
     expect(seen.some((text) => text.includes('GIT_ASKPASS'))).toBe(true);
     expect(seen.filter((text) => text.includes(CANARY))).toEqual([]);
   });
 
   it('appear in no message when they are rejected or not allowed for the host [T5.5]', async () => {
-    git.instead = (_, response) => {
+    git.intercept = (_, response) => {
       response.writeHead(401, { 'www-authenticate': `Basic realm="${CANARY}"` }).end(CANARY);
       return true;
     };
     expect((await fetch(at('login'))).answer).toMatchObject({ kind: 'refused', reason: 'FetchFailed' });
-    git.asked.length = 0;
+    git.requests.length = 0;
     expect((await fetch(at('elsewhere'))).answer).toMatchObject({ reason: 'SecretHostRefused' });
-    expect(git.asked).toEqual([]);
+    expect(git.requests).toEqual([]);
   });
 });
 
 /** Returns the arguments and environment of every git process. */
-async function processes(): Promise<string[]> {
+async function readGitProcesses(): Promise<string[]> {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
   const texts = await Promise.all(
     pids.map(async (pid) => {

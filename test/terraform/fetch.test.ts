@@ -13,33 +13,33 @@ import { extract, pack, type Header } from 'tar-stream';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { createEgressPolicy } from '../../activities/core/egress.js';
 import { createIdentityCheck } from '../../activities/core/identity.js';
-import { fetchRun } from '../../activities/terraform/fetch/fetch.js';
+import { fetchRunInputs } from '../../activities/terraform/fetch/fetch.js';
 import { openIacServer, type IacServer } from '../../activities/terraform/iac-server.js';
 import type { PinnedRemoteData } from '../../api/terraform/pinned-specs.js';
 import type { RunPin, RunSnapshot } from '../../api/terraform/run-pin.js';
 import type { TerraformRunSpec } from '../../api/terraform/schema/run.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import { createEndpointClient } from '../../kube/client.js';
-import { mintToken } from '../../components/terraform/shared/server-tokens.js';
+import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
 import { GIT_HOST, startGitServer, type GitServer } from './support/git-server.js';
-import { digestOf, good, startOwnServer, type OwnServer } from './support/own-server.js';
-import { keepState } from '../../components/terraform/server/state-reading.js';
+import { digestOf, expectOk, startTestStateServer, type TestStateServer } from './support/own-server.js';
+import { storeCompleteState } from '../../components/terraform/server/state-reading.js';
 
 let folder: string;
-let server: OwnServer;
+let server: TestStateServer;
 let iac: IacServer;
 let git: GitServer;
 let web: Server;
 let pages: Map<string, { status?: number; body?: Buffer; location?: string }>;
-let asked: string[];
+let requestedPaths: string[];
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-fetch-test-'));
-  server = await startOwnServer({ folder: join(folder, 'server') });
-  const text = await mintToken(server.ring, { purpose: 'worker', id: '' });
+  server = await startTestStateServer({ folder: join(folder, 'server') });
+  const text = await mintServerToken(server.keyring, { purpose: 'worker', id: '' });
   iac = await openIacServer({ url: server.url }, { kind: 'text', text });
   git = await startGitServer(join(folder, 'git'));
   web = createServer((request, response) => {
-    asked.push(request.url ?? '');
+    requestedPaths.push(request.url ?? '');
     const { status = 200, body = '', location } = pages.get(request.url ?? '') ?? { status: 404 };
     response.writeHead(status, location === undefined ? {} : { location }).end(body);
   });
@@ -55,9 +55,9 @@ afterAll(async () => {
 });
 beforeEach(() => {
   pages = new Map();
-  asked = [];
-  git.asked.length = 0;
-  git.instead = undefined;
+  requestedPaths = [];
+  git.requests.length = 0;
+  git.intercept = undefined;
 });
 
 const MAIN = 'output "x" { value = 1 }\n';
@@ -97,7 +97,7 @@ async function pin(
     },
     ...more.pin,
   };
-  await good(server.bridge('PUT', `/runs/v1/${run}/pin`, whole));
+  await expectOk(server.bridge('PUT', `/runs/v1/${run}/pin`, whole));
   return run;
 }
 
@@ -108,7 +108,7 @@ const resolve = (host: string) =>
     : Promise.reject(new Error(`${host} is not known`));
 
 const fetch = (run: string, { allowLoopback = true } = {}) =>
-  fetchRun(
+  fetchRunInputs(
     {
       server: iac,
       // These runs do not read from a cluster.
@@ -129,7 +129,7 @@ const fetch = (run: string, { allowLoopback = true } = {}) =>
   );
 
 /** Fetches a run that is expected to be rejected. */
-async function refusal(configuration: Configuration, more: Parameters<typeof pin>[1] = {}) {
+async function expectRefusal(configuration: Configuration, more: Parameters<typeof pin>[1] = {}) {
   const answer = await fetch(await pin(configuration, more));
   if (answer.kind !== 'refused') throw new Error('expected the fetch to be rejected');
   return answer;
@@ -142,7 +142,7 @@ interface Stored {
   bytes: Buffer;
 }
 
-async function stored(run: string): Promise<Stored> {
+async function readStoredArchive(run: string): Promise<Stored> {
   const { bytes } = await server.worker('GET', `/runs/v1/${run}/artefact/archive`);
   const found: Stored = { names: [], headers: [], files: new Map(), bytes };
   const archive = extract();
@@ -157,7 +157,7 @@ async function stored(run: string): Promise<Stored> {
   return found;
 }
 
-async function tarOf(entries: [Partial<Header> & { name: string }, string?][]): Promise<Buffer> {
+async function buildTar(entries: [Partial<Header> & { name: string }, string?][]): Promise<Buffer> {
   const archive = pack();
   for (const [header, text = ''] of entries) archive.entry(header, text);
   archive.finalize();
@@ -167,7 +167,7 @@ async function tarOf(entries: [Partial<Header> & { name: string }, string?][]): 
 }
 
 /** Serves an archive from the test web server. */
-function served(path: string, body: Buffer, sha256 = digestOf(body)): Configuration {
+function serveArchive(path: string, body: Buffer, sha256 = digestOf(body)): Configuration {
   pages.set(path, { body });
   return { archive: { url: `http://localhost:${(web.address() as AddressInfo).port}${path}`, sha256 } };
 }
@@ -177,11 +177,11 @@ describe('files of a workspace', () => {
     const files = { 'main.tf': MAIN, 'modules/a/x.tf': '', 'b.tf': '' };
     const first = await pin({ files });
     expect(await fetch(first)).toEqual({ kind: 'fetched', lineage: '', serial: 0 });
-    const archive = await stored(first);
+    const archive = await readStoredArchive(first);
     expect(archive.names).toEqual(['b.tf', 'main.tf', 'modules/a/x.tf']);
     const second = await pin({ files: { 'b.tf': '', 'modules/a/x.tf': '', 'main.tf': MAIN } });
     await fetch(second);
-    expect((await stored(second)).bytes.equals(archive.bytes)).toBe(true);
+    expect((await readStoredArchive(second)).bytes.equals(archive.bytes)).toBe(true);
     // A repeated request does not fetch again.
     expect(await fetch(first)).toEqual({ kind: 'fetched', lineage: '', serial: 0 });
   });
@@ -190,9 +190,9 @@ describe('files of a workspace', () => {
     const run = { configuration: { files: { 'own.tf': MAIN } } };
     const own = await pin({ files: { 'main.tf': MAIN } }, { run });
     await fetch(own);
-    expect((await stored(own)).names).toEqual(['own.tf']);
+    expect((await readStoredArchive(own)).names).toEqual(['own.tf']);
     const applied = { run, pin: { type: 'plan_and_apply' as const } };
-    expect(await refusal({ files: { 'main.tf': MAIN } }, applied)).toMatchObject({
+    expect(await expectRefusal({ files: { 'main.tf': MAIN } }, applied)).toMatchObject({
       reason: 'InvalidConfiguration',
     });
   });
@@ -204,14 +204,14 @@ describe('files of a workspace', () => {
     ['InvalidArchive', { '../x.tf': '' }],
     ['InvalidArchive', { '/etc/x.tf': '' }],
   ])('are refused: %s [T5.2] [T5.3]', async (reason, files) => {
-    expect(await refusal({ files })).toMatchObject({ reason });
+    expect(await expectRefusal({ files })).toMatchObject({ reason });
   });
 
   it('are scanned only in the working directory, which must exist [T5.3]', async () => {
     const files = { 'main.tf': 'terraform { cloud {} }', 'env/main.tf': MAIN };
     const run = await pin({ files }, { pin: { workdir: 'env' } });
     expect(await fetch(run)).toMatchObject({ kind: 'fetched' });
-    expect(await refusal({ files }, { pin: { workdir: 'other' } })).toMatchObject({
+    expect(await expectRefusal({ files }, { pin: { workdir: 'other' } })).toMatchObject({
       reason: 'InvalidConfiguration',
       message: expect.stringContaining('"other"'),
     });
@@ -247,7 +247,10 @@ describe('variables', () => {
 
   it('with reserved names are rejected without revealing the value [T5.4]', async () => {
     const variables = [{ key: 'TF_LOG', value: 'canary-value', variableType: 'environment' as const }];
-    const { reason, message } = await refusal({ files: { 'main.tf': MAIN } }, { workspace: { variables } });
+    const { reason, message } = await expectRefusal(
+      { files: { 'main.tf': MAIN } },
+      { workspace: { variables } },
+    );
     expect(reason).toBe('InvalidVariable');
     expect(message).not.toContain('canary-value');
   });
@@ -261,15 +264,15 @@ describe('an archive', () => {
   ];
 
   it('is downloaded through redirects, unpacked whether compressed or not, and repacked identically [T5.2]', async () => {
-    const tar = await tarOf(entries);
-    const plain = await pin(served('/plain', tar));
+    const tar = await buildTar(entries);
+    const plain = await pin(serveArchive('/plain', tar));
     expect(await fetch(plain)).toMatchObject({ kind: 'fetched' });
     const zipped = gzipSync(tar);
-    const target = await pin(served('/moved', zipped));
+    const target = await pin(serveArchive('/moved', zipped));
     pages.set('/moved', { status: 302, location: '/zipped' });
     pages.set('/zipped', { body: zipped });
     expect(await fetch(target)).toMatchObject({ kind: 'fetched' });
-    const [one, two] = [await stored(plain), await stored(target)];
+    const [one, two] = [await readStoredArchive(plain), await readStoredArchive(target)];
     expect(one.bytes.equals(two.bytes)).toBe(true);
     expect(one.names).toEqual(['link.tf', 'main.tf', 'run.sh']);
     expect(one.headers.map(({ type, mode }) => [type, mode & 0o100])).toEqual([
@@ -280,8 +283,8 @@ describe('an archive', () => {
   });
 
   it('with a mismatched digest is not unpacked [T5.2]', async () => {
-    const body = await tarOf(entries);
-    expect(await refusal(served('/other', body, 'a'.repeat(64)))).toMatchObject({
+    const body = await buildTar(entries);
+    expect(await expectRefusal(serveArchive('/other', body, 'a'.repeat(64)))).toMatchObject({
       reason: 'InvalidArchive',
       message: expect.stringContaining(digestOf(body)),
     });
@@ -293,47 +296,49 @@ describe('an archive', () => {
     ['an absolute path', { name: '/main.tf' }],
     ['a symlink that escapes it', { name: 'x', type: 'symlink', linkname: '../../etc' }],
   ] as [string, Partial<Header> & { name: string }][])('with %s is refused [T5.2]', async (_, header) => {
-    expect(await refusal(served('/bad', await tarOf([[header]])))).toMatchObject({
+    expect(await expectRefusal(serveArchive('/bad', await buildTar([[header]])))).toMatchObject({
       reason: 'InvalidArchive',
     });
   });
 
   it('that is corrupt, or too large when unpacked, is rejected [T5.2] [T1.6]', async () => {
-    expect(await refusal(served('/text', Buffer.from('no archive'.repeat(100))))).toMatchObject({
+    expect(await expectRefusal(serveArchive('/text', Buffer.from('no archive'.repeat(100))))).toMatchObject({
       reason: 'InvalidArchive',
     });
-    expect(await refusal(served('/torn', gzipSync(await tarOf(entries)).subarray(0, 40)))).toMatchObject({
+    expect(
+      await expectRefusal(serveArchive('/torn', gzipSync(await buildTar(entries)).subarray(0, 40))),
+    ).toMatchObject({
       reason: 'InvalidArchive',
     });
     const bomb = gzipSync(Buffer.alloc(80 * 1024 ** 2));
-    expect(await refusal(served('/bomb', bomb))).toMatchObject({ reason: 'TooLarge' });
+    expect(await expectRefusal(serveArchive('/bomb', bomb))).toMatchObject({ reason: 'TooLarge' });
   });
 
   it('is requested four times on a server error, and once on a client error [T5.2]', async () => {
-    const away = served('/away', Buffer.from(''));
+    const unavailable = serveArchive('/away', Buffer.from(''));
     pages.set('/away', { status: 503 });
-    expect(await refusal(away)).toMatchObject({
+    expect(await expectRefusal(unavailable)).toMatchObject({
       reason: 'FetchFailed',
       message: expect.stringMatching(/returned HTTP 503 .*4 times/),
     });
-    expect(asked).toHaveLength(4);
-    asked.length = 0;
-    const gone = served('/gone', Buffer.from(''));
+    expect(requestedPaths).toHaveLength(4);
+    requestedPaths.length = 0;
+    const gone = serveArchive('/gone', Buffer.from(''));
     pages.delete('/gone');
-    expect(await refusal(gone)).toMatchObject({
+    expect(await expectRefusal(gone)).toMatchObject({
       reason: 'FetchFailed',
       message: expect.stringMatching(/returned HTTP 404/),
     });
-    expect(asked).toHaveLength(1);
+    expect(requestedPaths).toHaveLength(1);
   });
 
   it('is not requested from an address that the egress policy blocks, even through a redirect [T5.2]', async () => {
-    const run = await pin(served('/a', await tarOf(entries)));
+    const run = await pin(serveArchive('/a', await buildTar(entries)));
     expect(await fetch(run, { allowLoopback: false })).toMatchObject({ reason: 'EgressRefused' });
-    expect(asked).toEqual([]);
-    const moved = served('/b', Buffer.from(''));
+    expect(requestedPaths).toEqual([]);
+    const moved = serveArchive('/b', Buffer.from(''));
     pages.set('/b', { status: 302, location: 'http://169.254.169.254/latest' });
-    expect(await refusal(moved)).toMatchObject({ reason: 'EgressRefused' });
+    expect(await expectRefusal(moved)).toMatchObject({ reason: 'EgressRefused' });
   });
 });
 
@@ -352,7 +357,7 @@ describe('git', () => {
     for (const [ref, commit] of cases) {
       const run = await pin(at(ref));
       expect([ref, await fetch(run)]).toEqual([ref, { kind: 'fetched', lineage: '', serial: 0, commit }]);
-      const { files, names } = await stored(run);
+      const { files, names } = await readStoredArchive(run);
       expect(names).toEqual(['env/x.tf', 'main.tf']);
       expect(files.get('main.tf')?.includes('changed')).toBe(commit === second);
       // A retry after a lost response returns the same commit.
@@ -368,48 +373,48 @@ describe('git', () => {
     });
     const run = await pin(at('main'));
     expect(await fetch(run)).toMatchObject({ kind: 'fetched' });
-    const { files } = await stored(run);
+    const { files } = await readStoredArchive(run);
     expect(files.get('main.tf')).toBe(MAIN);
-    expect(git.asked.every(({ url }) => url.startsWith('/tree/'))).toBe(true);
+    expect(git.requests.every(({ url }) => url.startsWith('/tree/'))).toBe(true);
   });
 
   it('rejects a repository with a symlink that escapes it [T5.2]', async () => {
     const link = join(folder, 'git', 'tree', 'out');
     await symlink('../../etc', link);
     await git.commit({});
-    expect(await refusal(at('main'))).toMatchObject({ reason: 'InvalidArchive' });
+    expect(await expectRefusal(at('main'))).toMatchObject({ reason: 'InvalidArchive' });
     await unlink(link);
     await git.commit({});
   });
 
   it('rejects redirects, plain HTTP and addresses that the egress policy blocks [T5.2]', async () => {
-    git.instead = (request, response) => {
+    git.intercept = (request, response) => {
       response.writeHead(302, { location: `https://localhost:${git.port}${request.url}` }).end();
       return true;
     };
-    expect(await refusal(at('main'))).toMatchObject({ reason: 'FetchFailed' });
-    expect(git.asked).toHaveLength(4);
-    git.instead = undefined;
+    expect(await expectRefusal(at('main'))).toMatchObject({ reason: 'FetchFailed' });
+    expect(git.requests).toHaveLength(4);
+    git.intercept = undefined;
     const clear = { git: { url: git.url.replace('https:', 'http:'), ref: 'main' } };
-    expect(await refusal(clear)).toMatchObject({ reason: 'EgressRefused' });
-    git.asked.length = 0;
+    expect(await expectRefusal(clear)).toMatchObject({ reason: 'EgressRefused' });
+    git.requests.length = 0;
     const run = await pin(at('main'));
     expect(await fetch(run, { allowLoopback: false })).toMatchObject({ reason: 'EgressRefused' });
-    expect(git.asked).toEqual([]);
+    expect(git.requests).toEqual([]);
   });
 
   it('fails immediately if the ref does not exist or access is denied [T5.2]', async () => {
-    expect(await refusal(at('nowhere'))).toMatchObject({
+    expect(await expectRefusal(at('nowhere'))).toMatchObject({
       reason: 'FetchFailed',
       message: expect.stringMatching(/nowhere/),
     });
-    git.instead = (_, response) => {
+    git.intercept = (_, response) => {
       response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
       return true;
     };
-    git.asked.length = 0;
-    expect(await refusal(at('main'))).toMatchObject({ reason: 'FetchFailed' });
-    expect(git.asked).toHaveLength(1);
+    git.requests.length = 0;
+    expect(await expectRefusal(at('main'))).toMatchObject({ reason: 'FetchFailed' });
+    expect(git.requests).toHaveLength(1);
   });
 
   it('leaves nothing on the disk [T5.5]', async () => {
@@ -437,16 +442,16 @@ describe('outputs of other workspaces [T9.4]', () => {
     const bytes = async function* (): AsyncIterable<Uint8Array> {
       yield await Promise.resolve(state);
     };
-    await slots.lock(source, { id: 'lock', info: '{}', user: 'u', mayMend: false });
-    await versions.addByPerson(
+    await slots.lock(source, { id: 'lock', info: '{}', user: 'u', mayRepair: false });
+    await versions.addByUser(
       source,
       { lock: 'lock', user: 'u' },
-      await keepState(contents, source, bytes()),
+      await storeCompleteState(contents, source, bytes()),
     );
     const files = { 'env/main.tf': 'output "seen" { value = data.terraform_remote_state.net.outputs.cidr }' };
     const run = await pin({ files }, { remoteData: [named('net', source)], pin: { workdir: 'env' } });
     expect(await fetch(run)).toMatchObject({ kind: 'fetched' });
-    const found = await stored(run);
+    const found = await readStoredArchive(run);
     expect(found.names).toEqual([
       'env/.drover-remote-data/net.json',
       'env/drover_remote_data_net.tf.json',
@@ -457,22 +462,24 @@ describe('outputs of other workspaces [T9.4]', () => {
 
   it('are rejected if the workspace does not share them or has none', async () => {
     const files = { 'main.tf': MAIN };
-    expect(await refusal({ files }, { remoteData: [named('closed')] })).toMatchObject({
+    expect(await expectRefusal({ files }, { remoteData: [named('closed')] })).toMatchObject({
       reason: 'OutputsNotShared',
       message: expect.stringContaining('n/closed'),
     });
-    expect(await refusal({ files }, { remoteData: [named('empty', randomUUID())] })).toMatchObject({
+    expect(await expectRefusal({ files }, { remoteData: [named('empty', randomUUID())] })).toMatchObject({
       reason: 'NoOutputs',
     });
   });
 });
 
 it('keeps the archive stored before a crash, even if the source has changed [T5.1]', async () => {
-  const body = await tarOf([[{ name: 'main.tf' }, MAIN]]);
-  const run = await pin(served('/a', body));
+  const body = await buildTar([[{ name: 'main.tf' }, MAIN]]);
+  const run = await pin(serveArchive('/a', body));
   const before = Buffer.from('an archive of an earlier try');
-  await good(server.worker('PUT', `/runs/v1/${run}/artefact/archive`, before));
+  await expectOk(server.worker('PUT', `/runs/v1/${run}/artefact/archive`, before));
   expect(await fetch(run)).toMatchObject({ kind: 'fetched' });
-  const snapshot = (await good(server.worker('GET', `/runs/v1/${run}/snapshot`))) as unknown as RunSnapshot;
+  const snapshot = (await expectOk(
+    server.worker('GET', `/runs/v1/${run}/snapshot`),
+  )) as unknown as RunSnapshot;
   expect(snapshot.archive).toBe(digestOf(before));
 });

@@ -1,7 +1,7 @@
 /** Ownership of operation Jobs, on a real API server with its garbage collector (T7.2). */
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { jobOf } from '../../activities/terraform/job.js';
+import { buildOperationJob } from '../../activities/terraform/job.js';
 import { IAC_ANNOTATIONS, TERRAFORM_API } from '../../api/terraform/annotations.js';
 import { jobName } from '../../api/terraform/operation-terms.js';
 import type { RunPin } from '../../api/terraform/run-pin.js';
@@ -18,13 +18,13 @@ afterAll(() => stack.close());
 it('force-deleting a run deletes its plan Job but keeps its apply Job [T7.2]', async () => {
   const { kube, namespace } = stack;
   const key = { apiVersion: TERRAFORM_API, kind: 'TerraformRun', namespace, name: 'run' };
-  const made = await kube.create<KubeObject>({
+  const created = await kube.create<KubeObject>({
     apiVersion: TERRAFORM_API,
     kind: 'TerraformRun',
     metadata: { name: 'run', namespace, annotations: { [IAC_ANNOTATIONS.forceDelete]: 'true' } },
     spec: { workspaceRef: { name: 'network' } },
   });
-  const run = made.metadata.uid ?? '';
+  const run = created.metadata.uid ?? '';
   const pin: RunPin = {
     run,
     workspace: randomUUID(),
@@ -49,8 +49,8 @@ it('force-deleting a run deletes its plan Job but keeps its apply Job [T7.2]', a
   };
   const [plan, apply] = [`${run}-plan-1`, `${run}-apply`];
   for (const operation of [plan, apply])
-    await kube.create(await jobOf(pin, operation, { address: { url: 'http://127.0.0.1:1' } }));
-  const jobOfName = (operation: string) =>
+    await kube.create(await buildOperationJob(pin, operation, { address: { url: 'http://127.0.0.1:1' } }));
+  const getJob = (operation: string) =>
     kube.get<KubeObject>({ apiVersion: 'batch/v1', kind: 'Job', namespace, name: jobName(operation) });
   await kube.delete(key);
   await poll(
@@ -59,10 +59,10 @@ it('force-deleting a run deletes its plan Job but keeps its apply Job [T7.2]', a
   );
   // Once the plan Job is collected, the garbage collector has processed this run's dependents.
   await poll(
-    () => jobOfName(plan),
+    () => getJob(plan),
     (now) => now === undefined || now.metadata.deletionTimestamp !== undefined,
   );
-  const left = await jobOfName(apply);
+  const left = await getJob(apply);
   expect(left?.metadata).toMatchObject({ name: jobName(apply) });
   expect(left?.metadata.deletionTimestamp).toBeUndefined();
 });

@@ -16,33 +16,33 @@ import { LABELS } from '../../api/core/group.js';
 import { TERRAFORM_API } from '../../api/terraform/annotations.js';
 import { jobName } from '../../api/terraform/operation-terms.js';
 import { SERVER_AUDIENCE, type RunPin } from '../../api/terraform/run-pin.js';
-import { reviewPod } from '../../kube/caller.js';
+import { reviewPodToken } from '../../kube/caller.js';
 import type { KubeObject } from '../../kube/object.js';
 import { createLog } from '../../runtime/log.js';
-import { mintToken } from '../../components/terraform/shared/server-tokens.js';
-import { rememberPods } from '../../components/terraform/server/auth/pods.js';
-import type { OperationNews } from '../../workflows/terraform/contract-activities.js';
+import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
+import { cachePodReviews } from '../../components/terraform/server/auth/pods.js';
+import type { OperationUpdate } from '../../workflows/terraform/contract-activities.js';
 import { createAccount } from '../support/accounts.js';
-import { openBench, type Bench } from '../support/life.js';
+import { openActionTestEnvironment, type ActionTestEnvironment } from '../support/life.js';
 import { servers } from '../support/servers.js';
-import { firstAndSlow, noting } from './support/configurations.js';
-import { archiveOf, call } from './support/hosts.js';
-import { startJobPlayer, type JobPlayer } from './support/job-player.js';
-import { good, startOwnServer, type OwnServer } from './support/own-server.js';
-import { makeRun, preparePlan } from './support/runs.js';
+import { fastAndSlowResources, recordingResource } from './support/configurations.js';
+import { buildTarArchive, callActivity } from './support/hosts.js';
+import { startJobKubelet, type JobKubelet } from './support/job-player.js';
+import { expectOk, startTestStateServer, type TestStateServer } from './support/own-server.js';
+import { seedRun, preparePlan } from './support/runs.js';
 
 const ACCOUNT = 'engine';
 const PLACE = { mode: 'k8s' } as const;
 let folder: string;
-let server: OwnServer;
+let server: TestStateServer;
 let iac: IacServer;
-let bench: Bench;
-let player: JobPlayer;
+let env: ActionTestEnvironment;
+let player: JobKubelet;
 let jobs: ReturnType<typeof createJobActivities>;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-jobs-'));
-  bench = await openBench(servers.kubeconfig);
-  const { kube, namespace } = bench;
+  env = await openActionTestEnvironment(servers.kubeconfig);
+  const { kube, namespace } = env;
   // These runs have no workspace, so admission would reject them.
   const labels = { [LABELS.admission]: 'disabled' };
   await kube.patch(
@@ -50,21 +50,21 @@ beforeAll(async () => {
     { metadata: { labels } },
     { kind: 'merge' },
   );
-  server = await startOwnServer({
+  server = await startTestStateServer({
     folder: join(folder, 'server'),
-    reviewPod: rememberPods((token) => reviewPod(kube, token, SERVER_AUDIENCE)),
+    reviewPod: cachePodReviews((token) => reviewPodToken(kube, token, SERVER_AUDIENCE)),
   });
-  const text = await mintToken(server.ring, { purpose: 'worker', id: '' });
+  const text = await mintServerToken(server.keyring, { purpose: 'worker', id: '' });
   iac = await openIacServer({ url: server.url }, { kind: 'text', text });
   await createAccount(kube, { namespace, name: ACCOUNT }, [
     { apiGroups: ['batch'], resources: ['jobs'], verbs: ['create'] },
     { apiGroups: [''], resources: ['pods'], verbs: ['list'] },
   ]);
   await createAccount(kube, { namespace, name: 'nobody' }, []);
-  player = await startJobPlayer(kube, namespace);
+  player = await startJobKubelet(kube, namespace);
   jobs = createJobActivities({
     server: iac,
-    lookMs: 200,
+    pollMs: 200,
     times: { sync: 100, mirror: 20, endSession: 1000 },
     cluster: { kube, confirmIdentity: createIdentityCheck(), controllerIdentity: false },
     log: createLog({ component: 'worker', level: 'fatal' }),
@@ -74,119 +74,119 @@ afterAll(async () => {
   await player.close();
   iac.close();
   await server.close();
-  await bench.close();
+  await env.close();
   await rm(folder, { recursive: true, force: true });
 });
 
-const happened = async (file: string): Promise<string[]> =>
+const readLines = async (file: string): Promise<string[]> =>
   (await readFile(join(folder, file), 'utf8').catch(() => '')).split('\n').filter((line) => line !== '');
 
 async function makeK8sRun(
   files: string,
   { account = ACCOUNT, workspace = randomUUID() } = {},
 ): Promise<string> {
-  const { namespace } = bench;
+  const { namespace } = env;
   const specs = {
     workspace: { configuration: {}, job: { image: 'engine:1' }, serviceAccountName: account },
     run: { workspaceRef: { name: 'network' } },
     remoteData: [],
   } as NonNullable<RunPin['specs']>;
   // A Job whose owning run does not exist would be garbage collected.
-  const owner = await bench.kube.create<KubeObject>({
+  const owner = await env.kube.create<KubeObject>({
     apiVersion: TERRAFORM_API,
     kind: 'TerraformRun',
     metadata: { name: `run-${randomUUID().slice(0, 8)}`, namespace },
     spec: { workspaceRef: { name: 'network' } },
   });
   const variable = { key: 'SCRATCH', value: folder, variableType: 'environment' };
-  return makeRun(server, workspace, {
+  return seedRun(server, workspace, {
     run: owner.metadata.uid ?? '',
-    archive: await archiveOf({ 'main.tf': files }),
+    archive: await buildTarArchive({ 'main.tf': files }),
     variables: Buffer.from(JSON.stringify([{ ...variable, valueFormat: 'string', sensitive: false }])),
     pin: { executionMode: 'k8s', namespace, runName: owner.metadata.name, specs },
   });
 }
 
 const start = (run: string, operation: string) =>
-  call(jobs.tfStartOperation, { run, operation, place: PLACE });
-async function untilOver(run: string, operation: string): Promise<OperationNews> {
+  callActivity(jobs.tfStartOperation, { run, operation, place: PLACE });
+async function untilOver(run: string, operation: string): Promise<OperationUpdate> {
   let revision = 0;
   return pollFor('the end', async () => {
-    const news = await call(jobs.tfWatchOperation, {
+    const update = await callActivity(jobs.tfWatchOperation, {
       run,
       operation,
       revision,
       place: PLACE,
       waitMs: 10_000,
     });
-    revision = news.revision;
-    return news.end === undefined ? undefined : news;
+    revision = update.revision;
+    return update.end === undefined ? undefined : update;
   });
 }
 
 /** Runs an operation in its pod. */
-async function carryOut(run: string, operation: string): Promise<OperationNews> {
+async function runOperation(run: string, operation: string): Promise<OperationUpdate> {
   await start(run, operation);
-  await player.play(jobName(operation));
+  await player.runPod(jobName(operation));
   return untilOver(run, operation);
 }
 
-async function planned(run: string): Promise<void> {
-  const { end } = await carryOut(run, `${run}-plan-1`);
+async function planAndPermit(run: string): Promise<void> {
+  const { end } = await runOperation(run, `${run}-plan-1`);
   if (end?.verdict.kind !== 'plan' || end.verdict.plan === undefined)
     throw new Error(`no plan: ${JSON.stringify(end)}`);
   const permit = { planDigest: end.verdict.plan.digest, answers: [] };
-  await good(server.bridge('PUT', `/runs/v1/${run}/permit`, permit));
+  await expectOk(server.bridge('PUT', `/runs/v1/${run}/permit`, permit));
 }
 
 describe('a Job', () => {
   it('is created once, as the service account, contains no secrets, and runs an operation [T7.2] [T2.3]', async () => {
-    const run = await makeK8sRun(noting('first'));
+    const run = await makeK8sRun(recordingResource('first'));
     const job = jobName(`${run}-plan-1`);
     const answer = await start(run, `${run}-plan-1`);
-    expect(answer).toEqual({ kind: 'started', hostId: job, host: `Job ${bench.namespace}/${job}` });
+    expect(answer).toEqual({ kind: 'started', hostId: job, host: `Job ${env.namespace}/${job}` });
     expect(await start(run, `${run}-plan-1`)).toEqual(answer);
-    const key = { apiVersion: 'batch/v1', kind: 'Job', namespace: bench.namespace, name: job };
-    const made = await bench.kube.get<KubeObject & { spec: unknown }>(key);
-    expect(made).toMatchObject({
+    const key = { apiVersion: 'batch/v1', kind: 'Job', namespace: env.namespace, name: job };
+    const created = await env.kube.get<KubeObject & { spec: unknown }>(key);
+    expect(created).toMatchObject({
       metadata: { ownerReferences: [{ kind: 'TerraformRun', uid: run }] },
       spec: { backoffLimit: 0, template: { spec: { serviceAccountName: ACCOUNT, restartPolicy: 'Never' } } },
     });
-    expect(JSON.stringify(made)).not.toContain('drover1.');
-    await planned(run);
-    const { end } = await carryOut(run, `${run}-apply`);
+    expect(JSON.stringify(created)).not.toContain('drover1.');
+    await planAndPermit(run);
+    const { end } = await runOperation(run, `${run}-apply`);
     expect(end).toMatchObject({
       verdict: { kind: 'apply', verdict: { phase: 'applied' } },
       state: { resourceCount: 1 },
     });
-    expect(await happened('created')).toEqual(['first']);
+    expect(await readLines('created')).toEqual(['first']);
   });
 
   it('is not created if the account lacks permission or the execution mode does not match [T7.2] [T2.5]', async () => {
     const run = await makeK8sRun('', { account: 'nobody' });
     expect(await start(run, `${run}-plan-1`)).toMatchObject({ kind: 'refused', reason: 'Forbidden' });
     const local = { run, operation: `${run}-plan-1`, place: { mode: 'local' } as const };
-    expect(await call(jobs.tfStartOperation, local)).toMatchObject({ kind: 'refused' });
+    expect(await callActivity(jobs.tfStartOperation, local)).toMatchObject({ kind: 'refused' });
   });
 
   it('whose pod dies during an apply leaves the outcome unknown [T7.5] [T8.7]', async () => {
     const workspace = randomUUID();
-    const run = await makeK8sRun(firstAndSlow(30), { workspace });
-    await planned(run);
+    const run = await makeK8sRun(fastAndSlowResources(30), { workspace });
+    await planAndPermit(run);
     const apply = `${run}-apply`;
     await start(run, apply);
-    await player.play(jobName(apply));
-    await pollFor('the second resource', async () => (await happened('created')).includes('slow'));
+    await player.runPod(jobName(apply));
+    await pollFor('the second resource', async () => (await readLines('created')).includes('slow'));
     // Anything that the runner has not yet reported is lost with its directory.
     const before = await pollFor('the server to receive the progress', async () => {
-      const news = await call(jobs.tfWatchOperation, {
+      const update = await callActivity(jobs.tfWatchOperation, {
         run,
         operation: apply,
         revision: 0,
         place: PLACE,
         waitMs: 0,
       });
-      return news.moves.some(({ address }) => address === 'terraform_data.slow') ? news : undefined;
+      return update.moves.some(({ address }) => address === 'terraform_data.slow') ? update : undefined;
     });
     expect(before.state).toBe('started');
     await pollFor('the state of the first', async () =>
@@ -201,11 +201,11 @@ describe('a Job', () => {
   });
 
   it('forged for an operation that runs on a host does not prove that the runner died [T7.5] [SEC15]', async () => {
-    const run = await makeRun(server, randomUUID(), {
-      archive: await archiveOf({ 'main.tf': '' }),
+    const run = await seedRun(server, randomUUID(), {
+      archive: await buildTarArchive({ 'main.tf': '' }),
       variables: Buffer.from('[]'),
       pin: {
-        namespace: bench.namespace,
+        namespace: env.namespace,
         specs: {
           workspace: { configuration: {}, serviceAccountName: ACCOUNT },
           run: { workspaceRef: { name: 'network' } },
@@ -215,7 +215,7 @@ describe('a Job', () => {
     });
     const plan = `${run}-plan-1`;
     await preparePlan(server, run);
-    const { kube, namespace } = bench;
+    const { kube, namespace } = env;
     await kube.create({
       apiVersion: 'v1',
       kind: 'Pod',
@@ -228,14 +228,14 @@ describe('a Job', () => {
       { kind: 'merge', subresource: 'status' },
     );
     const watched = { run, operation: plan, revision: 100, place: PLACE, waitMs: 2000 };
-    expect(await call(jobs.tfWatchOperation, watched)).toMatchObject({ state: 'prepared' });
+    expect(await callActivity(jobs.tfWatchOperation, watched)).toMatchObject({ state: 'prepared' });
   });
 
   it('is still waited for when its pod disappears, which does not prove that the runner died [T7.5]', async () => {
-    const run = await makeK8sRun(firstAndSlow(30));
+    const run = await makeK8sRun(fastAndSlowResources(30));
     const plan = `${run}-plan-1`;
     await start(run, plan);
-    const { kube, namespace } = bench;
+    const { kube, namespace } = env;
     const pods = { namespace, labelSelector: `batch.kubernetes.io/job-name=${jobName(plan)}` };
     const list = async () => (await kube.list({ apiVersion: 'v1', kind: 'Pod' }, pods)).items;
     await pollFor('a pod', async () => (await list()).length === 1);
@@ -245,7 +245,7 @@ describe('a Job', () => {
     );
     await pollFor('no pod', async () => (await list()).length === 0);
     const watched = { run, operation: plan, revision: 100, place: PLACE, waitMs: 2000 };
-    expect(await call(jobs.tfWatchOperation, watched)).toMatchObject({ state: 'prepared' });
+    expect(await callActivity(jobs.tfWatchOperation, watched)).toMatchObject({ state: 'prepared' });
   });
 
   it('that fails before the operation begins allows the plan to be retried [T16.2] [T7.5]', async () => {
@@ -260,7 +260,7 @@ describe('a Job', () => {
 
 describe('the token of a pod', () => {
   it("grants access only to its own Job's operation, and other pods' tokens do not [T2.3]", async () => {
-    const { kube, namespace } = bench;
+    const { kube, namespace } = env;
     const run = await makeK8sRun('');
     const plan = `${run}-plan-1`;
     await start(run, plan);
@@ -279,7 +279,7 @@ describe('the token of a pod', () => {
     expect(await statusOf(await player.token(own, ACCOUNT), `${run}-plan-2`)).toBe(403);
     expect(await statusOf(await player.token(stranger, ACCOUNT))).toBe(403);
     // A pod has no access to an operation that runs on a host, regardless of the pod's name.
-    const other = await makeRun(server, randomUUID(), {
+    const other = await seedRun(server, randomUUID(), {
       archive: Buffer.from('a'),
       variables: Buffer.from('[]'),
       pin: { namespace },

@@ -5,25 +5,32 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { pollFor } from '../support/poll.js';
 import { OPERATION_STEPS } from '../../api/terraform/operation-terms.js';
 import type { OperationResult } from '../../api/terraform/operation-result.js';
-import { noting } from './support/configurations.js';
-import { good } from './support/own-server.js';
-import { createRig, filesIn, gone, verdictOf, type PieceOptions, type Rig } from './support/rig.js';
+import { recordingResource } from './support/configurations.js';
+import { expectOk } from './support/own-server.js';
+import {
+  createRunnerTestEnv,
+  listFilesRecursively,
+  waitForProcessExit,
+  getOperationVerdict,
+  type TestOperationOptions,
+  type RunnerTestEnv,
+} from './support/rig.js';
 
-let rig: Rig;
+let env: RunnerTestEnv;
 beforeEach(async () => {
-  rig = await createRig();
+  env = await createRunnerTestEnv();
 });
-afterEach(() => rig.close());
+afterEach(() => env.close());
 
-async function planned(options: PieceOptions) {
-  const plan = await rig.plan(options);
+async function runPlan(options: TestOperationOptions) {
+  const plan = await env.plan(options);
   await plan.start();
   const result = await plan.result();
-  return { plan, result, verdict: verdictOf(result) };
+  return { plan, result, verdict: getOperationVerdict(result) };
 }
 
 it('a plan is created, stored and read back, and lists its changes [T6.1] [T6.2] [T4.4]', async () => {
-  const { plan, result, verdict } = await planned({
+  const { plan, result, verdict } = await runPlan({
     files: `resource "terraform_data" "odd" {\n  for_each = toset(["a b", "c/d:e \\"f\\""])\n  input = each.key\n}\noutput "o" { value = 1 }\n`,
   });
   expect(verdict).toEqual({ phase: 'planned', hasChanges: true });
@@ -41,7 +48,7 @@ it('a plan is created, stored and read back, and lists its changes [T6.1] [T6.2]
     'terraform_data.odd["c/d:e \\"f\\""]',
   ]);
   const stored = async (name: string): Promise<Buffer> =>
-    (await rig.server.worker('GET', `/runs/v1/${plan.run}/artefact/${name}`)).bytes;
+    (await env.server.worker('GET', `/runs/v1/${plan.run}/artefact/${name}`)).bytes;
   expect((await stored('planJson')).toString('utf8')).toContain('"format_version":"1.');
   expect((await stored('planFile')).subarray(0, 2).toString()).toBe('PK');
   expect(await plan.log()).toContain('"type":"change_summary"');
@@ -51,20 +58,20 @@ it('a plan is created, stored and read back, and lists its changes [T6.1] [T6.2]
 });
 
 it('only the exit code determines whether a plan has changes, and output changes count [T6.1]', async () => {
-  const outputs = await planned({ files: 'output "o" { value = 1 }\n' });
+  const outputs = await runPlan({ files: 'output "o" { value = 1 }\n' });
   expect(outputs.verdict).toEqual({ phase: 'planned', hasChanges: true });
   expect(outputs.result.plan).toMatchObject({ add: 0, change: 0, destroy: 0, resources: [], outputs: ['o'] });
-  const nothing = await planned({ files: 'locals {\n  a = 1\n}\n' });
+  const nothing = await runPlan({ files: 'locals {\n  a = 1\n}\n' });
   expect(nothing.verdict).toEqual({ phase: 'planned', hasChanges: false });
 });
 
 it('mode, targets and replacements reach the engine', async () => {
-  const files = noting('first') + noting('second');
-  const apply = await rig.planned({ files });
+  const files = recordingResource('first') + recordingResource('second');
+  const apply = await env.prepareApply({ files });
   await apply.start();
-  expect(verdictOf(await apply.result())).toEqual({ phase: 'applied' });
-  const counts = async (plan: NonNullable<PieceOptions['operation']>['plan']) =>
-    (await planned({ files, operation: { plan } })).result.plan;
+  expect(getOperationVerdict(await apply.result())).toEqual({ phase: 'applied' });
+  const counts = async (plan: NonNullable<TestOperationOptions['operation']>['plan']) =>
+    (await runPlan({ files, operation: { plan } })).result.plan;
   expect(await counts({ mode: 'destroy', targets: [], replace: [] })).toMatchObject({ add: 0, destroy: 2 });
   expect(await counts({ mode: 'destroy', targets: ['terraform_data.first'], replace: [] })).toMatchObject({
     destroy: 1,
@@ -79,7 +86,7 @@ it('mode, targets and replacements reach the engine', async () => {
 });
 
 /** Configurations that fail to plan: label, files, operation overrides, expected reason and expected message. */
-const REFUSED = [
+const FAILING_PLANS = [
   ['syntax', { 'main.tf': 'resource "x" {\n' }, {}, 'InitFailed', /init/],
   [
     'an unknown reference',
@@ -137,18 +144,18 @@ const REFUSED = [
 
 it('a failed plan reports the reason [T5.2] [T5.3] [T2.4]', async () => {
   // Prevents the engine from searching the network for providers.
-  const cliConfigFile = join(rig.scratch, 'mirror.tfrc');
+  const cliConfigFile = join(env.scratch, 'mirror.tfrc');
   await writeFile(
     cliConfigFile,
-    `provider_installation {\n  filesystem_mirror {\n    path = "${rig.scratch}"\n  }\n}\n`,
+    `provider_installation {\n  filesystem_mirror {\n    path = "${env.scratch}"\n  }\n}\n`,
   );
   const ends = await Promise.all(
-    REFUSED.map(([, files, operation]) =>
-      planned({ files: { ...files }, operation: { ...operation }, order: { cliConfigFile } }),
+    FAILING_PLANS.map(([, files, operation]) =>
+      runPlan({ files: { ...files }, operation: { ...operation }, order: { cliConfigFile } }),
     ),
   );
-  expect(ends.map(({ verdict }, index) => [REFUSED[index]?.[0], verdict])).toEqual(
-    REFUSED.map(([name, , , reason, message]) => [
+  expect(ends.map(({ verdict }, index) => [FAILING_PLANS[index]?.[0], verdict])).toEqual(
+    FAILING_PLANS.map(([name, , , reason, message]) => [
       name,
       { phase: 'failed', reason, message: expect.stringMatching(message) },
     ]),
@@ -165,14 +172,14 @@ it('does not plan against a state written by a newer engine [T5.3]', async () =>
     outputs: {},
     resources: [],
   };
-  await rig.setState(Buffer.from(JSON.stringify(newer)));
-  const { verdict } = await planned({ files: 'output "o" { value = 1 }\n' });
+  await env.setState(Buffer.from(JSON.stringify(newer)));
+  const { verdict } = await runPlan({ files: 'output "o" { value = 1 }\n' });
   expect(verdict).toMatchObject({ reason: 'EngineTooOld', message: expect.stringContaining('99.0.0') });
 });
 
 it('a plan that takes too long is interrupted, then killed, and leaves no plan file [T7.7]', async () => {
-  const engine = await hanging('plan');
-  const plan = await rig.plan({
+  const engine = await createHangingEngine('plan');
+  const plan = await env.plan({
     files: 'output "o" { value = 1 }\n',
     operation: { timeoutMs: 300 },
     times: { kill: 300 },
@@ -184,28 +191,28 @@ it('a plan that takes too long is interrupted, then killed, and leaves no plan f
     end: { kind: 'engine', end: { kind: 'signalled', signal: 'SIGKILL', byUs: true } },
     interrupted: { by: 'timeout' },
   });
-  expect(verdictOf(result)).toMatchObject({ phase: 'failed', reason: 'PlanTimeout' });
+  expect(getOperationVerdict(result)).toMatchObject({ phase: 'failed', reason: 'PlanTimeout' });
   expect(result.leftProcesses).toBe(1);
 });
 
 it('a cancelled plan ends immediately, and its output is discarded [T7.7]', async () => {
-  const plan = await rig.plan({
+  const plan = await env.plan({
     files: 'output "o" { value = 1 }\n',
-    order: { engine: await hanging('plan', 'trap "exit 1" INT; sleep 30 & wait') },
+    order: { engine: await createHangingEngine('plan', 'trap "exit 1" INT; sleep 30 & wait') },
   });
   await plan.start();
   await pollFor('the plan', async () => (await plan.record()).state === 'started');
   await plan.control({ kind: 'interrupt', order: { by: 'request', reason: 'requested by a user' } });
   const result = await plan.result();
-  expect(verdictOf(result)).toMatchObject({ phase: 'cancelled', message: 'requested by a user' });
+  expect(getOperationVerdict(result)).toMatchObject({ phase: 'cancelled', message: 'requested by a user' });
   expect(result.end).toEqual({ kind: 'engine', end: { kind: 'exited', code: 1 } });
 });
 
 it('an operation that is revoked before it begins never starts [T7.1]', async () => {
-  const plan = await rig.plan({ files: 'output "o" { value = 1 }\n' });
+  const plan = await env.plan({ files: 'output "o" { value = 1 }\n' });
   const reason = 'cancelled by a user';
-  await good(rig.server.worker('POST', `/ops/v1/${plan.id}/revoke`, { kind: 'revoke', reason }));
-  await gone(await plan.start());
+  await expectOk(env.server.worker('POST', `/ops/v1/${plan.id}/revoke`, { kind: 'revoke', reason }));
+  await waitForProcessExit(await plan.start());
   const { end } = JSON.parse(await readFile(plan.paths.result, 'utf8')) as OperationResult;
   expect(end).toEqual({
     kind: 'refused',
@@ -217,10 +224,10 @@ it('an operation that is revoked before it begins never starts [T7.1]', async ()
 });
 
 /** Wraps the real engine so that one subcommand hangs. */
-async function hanging(command: string, how = 'trap "" INT; sleep 30 & wait; wait') {
-  const { terraformHere } = await import('./support/rig.js');
-  const real = await terraformHere();
-  const path = join(rig.scratch, 'terraform');
+async function createHangingEngine(command: string, how = 'trap "" INT; sleep 30 & wait; wait') {
+  const { findLocalTerraform } = await import('./support/rig.js');
+  const real = await findLocalTerraform();
+  const path = join(env.scratch, 'terraform');
   await writeFile(path, `#!/bin/sh\nif [ "$1" = ${command} ]; then ${how}; fi\nexec ${real.path} "$@"\n`, {
     mode: 0o755,
   });
@@ -232,8 +239,8 @@ describe("the engine's environment [T5.4]", () => {
 
   it("contains the workspace's variables and only the host variables that are passed through", async () => {
     const names = ['DROVER_CANARY', 'PASSED', 'OWN', 'TF_IN_AUTOMATION', 'TF_INPUT', 'HOME', 'NODE_OPTIONS'];
-    const files = `resource "terraform_data" "x" {\n  provisioner "local-exec" {\n    command = "{ ${show(names).replaceAll('"', '\\"')}; } > '${rig.scratch}/env'"\n  }\n}\n`;
-    const apply = await rig.planned({
+    const files = `resource "terraform_data" "x" {\n  provisioner "local-exec" {\n    command = "{ ${show(names).replaceAll('"', '\\"')}; } > '${env.scratch}/env'"\n  }\n}\n`;
+    const apply = await env.prepareApply({
       files,
       variables: [{ key: 'OWN', value: 'of the workspace', variableType: 'environment' }],
       order: { passEnvironment: ['PASSED'] },
@@ -241,14 +248,14 @@ describe("the engine's environment [T5.4]", () => {
     });
     await apply.start();
     await apply.result();
-    expect(await readFile(join(rig.scratch, 'env'), 'utf8')).toBe(
+    expect(await readFile(join(env.scratch, 'env'), 'utf8')).toBe(
       `DROVER_CANARY=\nPASSED=of the host\nOWN=of the workspace\nTF_IN_AUTOMATION=1\nTF_INPUT=0\nHOME=${apply.paths.home}\nNODE_OPTIONS=\n`,
     );
   });
 
   it("has a temporary directory inside the operation's, with a path short enough for provider sockets", async () => {
     const files = `resource "terraform_data" "x" {\n  provisioner "local-exec" { command = "echo $TMPDIR > $TMPDIR/name" }\n}\n`;
-    const apply = await rig.planned({ files });
+    const apply = await env.prepareApply({ files });
     await apply.start();
     await apply.result();
     const name = (await readFile(join(apply.paths.temp, 'name'), 'utf8')).trim();
@@ -259,7 +266,7 @@ describe("the engine's environment [T5.4]", () => {
   it('keeps secrets out of all output that leaves the host, and stores them only in private files [T5.5]', async () => {
     const secret = 'canary-<&>-"quoted"-ümlaut';
     const files = `variable "s" { sensitive = true }\nresource "terraform_data" "x" {\n  provisioner "local-exec" {\n    command = "printenv SECRET; printenv SECRET | base64; printf '%s' '\${nonsensitive(var.s)}'"\n  }\n}\noutput "said" { value = "it is \${nonsensitive(var.s)}" }\n`;
-    const apply = await rig.planned({
+    const apply = await env.prepareApply({
       files,
       variables: [
         { key: 's', value: 'canary-in-a-variable', sensitive: true },
@@ -268,20 +275,20 @@ describe("the engine's environment [T5.4]", () => {
     });
     await apply.start();
     const result = await apply.result();
-    expect(verdictOf(result)).toEqual({ phase: 'applied' });
+    expect(getOperationVerdict(result)).toEqual({ phase: 'applied' });
     const sent = JSON.stringify([
       apply.seen().syncs,
       await apply.record(),
-      await rig.server.store.operations.ofRun(apply.run),
+      await env.server.store.operations.ofRun(apply.run),
     ]);
     expect(sent).toContain('[redacted]');
     expect(sent).not.toContain('canary');
     expect(sent).not.toContain(Buffer.from(secret).toString('base64').slice(0, 16));
     const owned = await stat(apply.paths.root);
     expect((owned.mode & 0o777).toString(8)).toBe('700');
-    for (const name of await filesIn(rig.scratch)) {
-      if (name.startsWith('ops/') || !(await stat(join(rig.scratch, name))).isFile()) continue;
-      expect(await readFile(join(rig.scratch, name), 'utf8')).not.toContain('canary');
+    for (const name of await listFilesRecursively(env.scratch)) {
+      if (name.startsWith('ops/') || !(await stat(join(env.scratch, name))).isFile()) continue;
+      expect(await readFile(join(env.scratch, name), 'utf8')).not.toContain('canary');
     }
   });
 });

@@ -3,21 +3,22 @@ import { randomUUID } from 'node:crypto';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { pollFor } from '../support/poll.js';
-import type { Backend } from '../../components/terraform/store/backend.js';
+import type { StoreBackend } from '../../components/terraform/store/backend.js';
 import { openPostgresBackend } from '../../components/terraform/store/postgres/postgres-backend.js';
 import { MIGRATIONS } from '../../components/terraform/store/postgres/schema.js';
 import { describeStore } from '../../components/terraform/store/testing/store.suite.js';
-import { startPostgres, type OwnPostgres } from './support/own-postgres.js';
+import { startPostgres, type TestPostgres } from './support/own-postgres.js';
 
-let postgres: OwnPostgres;
+let postgres: TestPostgres;
 beforeAll(async () => {
   postgres = await startPostgres();
 });
 afterAll(() => postgres.close());
 
-const open = (url: string): Promise<Backend> => openPostgresBackend({ url, onTrouble: () => undefined });
+const open = (url: string): Promise<StoreBackend> =>
+  openPostgresBackend({ url, onIdleError: () => undefined });
 
-async function ask<Row extends pg.QueryResultRow>(url: string, text: string): Promise<Row[]> {
+async function runQuery<Row extends pg.QueryResultRow>(url: string, text: string): Promise<Row[]> {
   const client = new pg.Client({ connectionString: url });
   await client.connect();
   try {
@@ -32,7 +33,7 @@ describeStore('a store in PostgreSQL', async () => {
   return {
     open: () => open(url),
     async damageBlobs() {
-      await ask(
+      await runQuery(
         url,
         'UPDATE chunks SET bytes = set_byte(bytes, length(bytes) - 20, get_byte(bytes, length(bytes) - 20) # 1)',
       );
@@ -45,14 +46,14 @@ describe('tables', () => {
     const url = await postgres.database();
     const backends = await Promise.all([open(url), open(url), open(url)]);
     await Promise.all(backends.map((backend) => backend.close()));
-    const steps = await ask<{ n: number }>(url, 'SELECT n FROM migrations ORDER BY n');
+    const steps = await runQuery<{ n: number }>(url, 'SELECT n FROM migrations ORDER BY n');
     expect(steps.map(({ n }) => n)).toEqual(MIGRATIONS.map((_, index) => index + 1));
   });
 
   it('from a newer release are rejected', async () => {
     const url = await postgres.database();
     await (await open(url)).close();
-    await ask(url, 'INSERT INTO migrations VALUES (999, now())');
+    await runQuery(url, 'INSERT INTO migrations VALUES (999, now())');
     await expect(open(url)).rejects.toThrow(/schema is from a newer release \(migration 999/);
   });
 });
@@ -61,7 +62,7 @@ it('serializes transactions from several servers on one workspace [T9.1]', async
   const url = await postgres.database();
   const backends = await Promise.all([open(url), open(url)]);
   const workspace = randomUUID();
-  const count = async (backend: Backend): Promise<void> =>
+  const count = async (backend: StoreBackend): Promise<void> =>
     backend.transact(workspace, async ({ get, put }) => {
       const before = Number((await get('n'))?.toString() ?? 0);
       await put('n', Buffer.from(String(before + 1)));

@@ -24,7 +24,7 @@ import { LABELS } from '../../api/core/group.js';
 import { untraced } from '../../api/core/trace-context.js';
 import { DIGEST_HEADER } from '../../api/terraform/operation.js';
 import type { PinnedRunTask, PinnedTarget, RunPin } from '../../api/terraform/run-pin.js';
-import { mintToken } from '../../components/terraform/shared/server-tokens.js';
+import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
 import {
   openServerRequests,
   type ServerRequests,
@@ -40,7 +40,7 @@ import {
 } from '../../workflows/terraform/contract-ping.js';
 import {
   TF_TIMES,
-  childIds,
+  runChildWorkflowIds,
   TF_WORKFLOWS,
   type RunEvent,
   type TaskResult,
@@ -49,42 +49,45 @@ import {
 } from '../../workflows/terraform/contract.js';
 import type { DeliveryAnswer } from '../../workflows/terraform/contract-activities.js';
 import { createAccount } from '../support/accounts.js';
-import { openBench, type Bench } from '../support/life.js';
-import { kill, mend } from '../support/parts.js';
+import { openActionTestEnvironment, type ActionTestEnvironment } from '../support/life.js';
+import { kill, repairStack } from '../support/parts.js';
 import { servers } from '../support/servers.js';
 import type { ChildToStart } from './support/parent-workflow.js';
-import { startOwnServer, type OwnServer } from './support/own-server.js';
-import { PLAN_OF_ONE } from './support/baked-plans.js';
-import { installDefinition } from './support/definitions.js';
-import { bringPlan, makeRun } from './support/runs.js';
+import { startTestStateServer, type TestStateServer } from './support/own-server.js';
+import { ONE_RESOURCE_PLAN } from './support/baked-plans.js';
+import { installTerraformCrd } from './support/definitions.js';
+import { uploadPlan, seedRun } from './support/runs.js';
 
 const KEY = 'canary-of-the-key';
 /** Suppresses the logs of expected failures. */
 const QUIET = { logger: new DefaultLogger('ERROR') };
 const INPUTS = { archive: Buffer.from('archive'), variables: Buffer.from('[]') };
 
-interface Seen {
+interface ReceivedRequest {
   path: string;
   headers: Record<string, string | string[] | undefined>;
   body: string;
 }
 
-type Respond = (seen: Seen) => Promise<{ status: number; text?: string; location?: string }>;
+type Respond = (received: ReceivedRequest) => Promise<{ status: number; text?: string; location?: string }>;
 
 let folder: string;
-let server: OwnServer;
-let bench: Bench;
+let server: TestStateServer;
+let env: ActionTestEnvironment;
 let requests: ServerRequests;
 let deps: TaskDeps;
 let service: Server;
 let url: string;
-let seen: Seen[];
+let received: ReceivedRequest[];
 let respond: Respond;
 let run: string;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-send-'));
-  [server, bench] = await Promise.all([startOwnServer({ folder }), openBench(servers.kubeconfig)]);
-  const { kube, namespace } = bench;
+  [server, env] = await Promise.all([
+    startTestStateServer({ folder }),
+    openActionTestEnvironment(servers.kubeconfig),
+  ]);
+  const { kube, namespace } = env;
   const get = [{ apiGroups: [''], resources: ['secrets'], verbs: ['get'] }];
   await createAccount(kube, { namespace, name: 'reader' }, get);
   await createAccount(kube, { namespace, name: 'powerless' }, []);
@@ -93,7 +96,7 @@ beforeAll(async () => {
       let body = '';
       for await (const chunk of request) body += String(chunk);
       const one = { path: request.url ?? '', headers: request.headers, body };
-      seen.push(one);
+      received.push(one);
       const { status, text = '', location } = await respond(one);
       response.writeHead(status, location === undefined ? {} : { location }).end(text);
     })();
@@ -109,7 +112,7 @@ beforeAll(async () => {
   });
   requests = await openServerRequests({
     server: { url: server.url },
-    token: { kind: 'text', text: await mintToken(server.ring, { purpose: 'worker', id: '' }) },
+    token: { kind: 'text', text: await mintServerToken(server.keyring, { purpose: 'worker', id: '' }) },
     path: '/',
     digestHeader: DIGEST_HEADER,
   });
@@ -123,18 +126,18 @@ afterAll(async () => {
   requests.close();
   service.closeAllConnections();
   service.close();
-  await Promise.all([server.close(), bench.close()]);
+  await Promise.all([server.close(), env.close()]);
   await rm(folder, { recursive: true, force: true });
 });
 beforeEach(() => {
-  seen = [];
+  received = [];
   respond = () => Promise.resolve({ status: 200 });
 });
 
 const keyIn = (key: string) => ({ name: 'keys', key });
 const taskOf = (more: Partial<PinnedRunTask> = {}): PinnedRunTask => ({
   name: 'scan',
-  namespace: bench.namespace,
+  namespace: env.namespace,
   endpointUrl: `${url}/scan?x=1`,
   stages: ['pre_plan'],
   enforcementLevel: 'mandatory',
@@ -150,9 +153,9 @@ const about = {
   description: '\u001b[31mmove\u0000',
 };
 const makeTaskRun = (task: Partial<PinnedRunTask>, pin: Partial<RunPin> = {}): Promise<string> =>
-  makeRun(server, randomUUID(), {
+  seedRun(server, randomUUID(), {
     ...INPUTS,
-    pin: { namespace: bench.namespace, about, tasks: [taskOf(task)], workdir: 'env', ...pin },
+    pin: { namespace: env.namespace, about, tasks: [taskOf(task)], workdir: 'env', ...pin },
   });
 
 const send = (stage: PinnedRunTask['stages'][number] = 'pre_plan', own = deps): Promise<TaskResult> =>
@@ -164,15 +167,15 @@ const send = (stage: PinnedRunTask['stages'][number] = 'pre_plan', own = deps): 
 const results = async (stage: PinnedRunTask['stages'][number] = 'pre_plan'): Promise<TaskResult> =>
   (await createTaskActivities(deps).tfTaskResults({ run, stage }))[0]!;
 /** Expects the attempt to fail, and returns the failure with its message and retry delay. */
-const failure = (work: Promise<unknown>): Promise<ApplicationFailure> =>
+const expectFailure = (work: Promise<unknown>): Promise<ApplicationFailure> =>
   work.then(
     () => expect.unreachable('it succeeded'),
     (error: ApplicationFailure) => error,
   );
-const sentBody = (n = 0): Record<string, unknown> => JSON.parse(seen[n]!.body) as Record<string, unknown>;
+const sentBody = (n = 0): Record<string, unknown> => JSON.parse(received[n]!.body) as Record<string, unknown>;
 
 /** Reports a result as a run task service does. */
-async function callBack(body: Record<string, unknown>, attributes: object): Promise<number> {
+async function sendCallback(body: Record<string, unknown>, attributes: object): Promise<number> {
   const response = await fetch(body.task_result_callback_url as string, {
     method: 'PATCH',
     headers: {
@@ -191,18 +194,18 @@ describe('a request to a task', () => {
       hmacKeySecretRef: keyIn('hmac'),
       serviceAccountName: 'reader',
     });
-    await bringPlan(server, run, PLAN_OF_ONE);
+    await uploadPlan(server, run, ONE_RESOURCE_PLAN);
     expect(await send('post_plan')).toMatchObject({ name: 'scan', status: 'running' });
-    const { path, headers, body } = seen[0]!;
+    const { path, headers, body } = received[0]!;
     expect(path).toBe('/scan?x=1');
     expect(headers['content-type']).toBe('application/json');
     expect(headers['user-agent']).toBe('drover');
     expect(headers['x-tfc-task-signature']).toBe(createHmac('sha512', KEY).update(body).digest('hex'));
-    const said = sentBody();
-    expect(JSON.stringify(said)).toBe(body);
-    const base = `${server.publicUrl}/api/v2/task-results/${said.task_result_id as string}`;
+    const payload = sentBody();
+    expect(JSON.stringify(payload)).toBe(body);
+    const base = `${server.publicUrl}/api/v2/task-results/${payload.task_result_id as string}`;
     const pin = await deps.server.pin(run);
-    expect(said).toEqual({
+    expect(payload).toEqual({
       payload_version: 1,
       stage: 'post_plan',
       access_token: expect.stringMatching(/^drover1\.task\./),
@@ -210,7 +213,7 @@ describe('a request to a task', () => {
       configuration_version_download_url: `${base}/configuration`,
       configuration_version_id: null,
       is_speculative: false,
-      organization_name: bench.namespace,
+      organization_name: env.namespace,
       run_app_url: null,
       run_created_at: about.createdAt,
       run_created_by: 'ann',
@@ -247,11 +250,11 @@ describe('a request to a task', () => {
   it('has no signature without a key, and no plan URL before the plan [T10.2]', async () => {
     run = await makeTaskRun({}, { about: undefined, type: 'plan_only' });
     await send();
-    expect(seen[0]!.headers).not.toHaveProperty('x-tfc-task-signature');
-    const said = sentBody();
-    expect(said).not.toHaveProperty('plan_json_api_url');
-    expect(said).toMatchObject({ is_speculative: true, run_created_by: null, run_message: null });
-    expect(Date.parse(said.run_created_at as string)).not.toBeNaN();
+    expect(received[0]!.headers).not.toHaveProperty('x-tfc-task-signature');
+    const payload = sentBody();
+    expect(payload).not.toHaveProperty('plan_json_api_url');
+    expect(payload).toMatchObject({ is_speculative: true, run_created_by: null, run_message: null });
+    expect(Date.parse(payload.run_created_at as string)).not.toBeNaN();
   });
 
   it('is not sent, even unsigned, if its service account cannot read the key [T10.2]', async () => {
@@ -267,7 +270,7 @@ describe('a request to a task', () => {
       expect([result.status, result.message]).toEqual(['error', expect.stringMatching(message)]);
       expect(await results()).toMatchObject({ status: 'error' });
     }
-    expect(seen).toEqual([]);
+    expect(received).toEqual([]);
   });
 
   it('is sent five times with one ID within two minutes, after which the task is unreachable [T10.3]', async () => {
@@ -275,7 +278,7 @@ describe('a request to a task', () => {
     respond = () => Promise.resolve({ status: 500, text: 'out of \u001b[1morder' });
     let waits = 0;
     for (let n = 1; n < 5; n += 1) {
-      const { message, nextRetryDelay, nonRetryable } = await failure(send());
+      const { message, nextRetryDelay, nonRetryable } = await expectFailure(send());
       expect(nonRetryable).toBe(false);
       expect(message).toMatch(/^127\.0\.0\.1:\d+ returned HTTP 500 \("out of order"\)$/);
       waits += Number(/^(\d+) s$/.exec(String(nextRetryDelay))![1]);
@@ -285,22 +288,22 @@ describe('a request to a task', () => {
     const result = await send();
     expect(result.status).toBe('unreachable');
     expect(result.message).toContain('returned HTTP 500');
-    expect(new Set(seen.map((_, n) => sentBody(n).task_result_id)).size).toBe(1);
+    expect(new Set(received.map((_, n) => sentBody(n).task_result_id)).size).toBe(1);
     await send();
-    expect(seen).toHaveLength(5);
+    expect(received).toHaveLength(5);
   });
 
   it('is completed by a callback that arrives before or without a 200 response [T10.3]', async () => {
     run = await makeTaskRun({});
     respond = async ({ body }) => {
-      const said = JSON.parse(body) as Record<string, unknown>;
-      expect(await callBack(said, { status: 'passed', message: 'early' })).toBe(200);
+      const payload = JSON.parse(body) as Record<string, unknown>;
+      expect(await sendCallback(payload, { status: 'passed', message: 'early' })).toBe(200);
       return { status: 503 };
     };
     expect(await send()).toMatchObject({ status: 'passed', message: 'early' });
     run = await makeTaskRun({});
     respond = async ({ body }) => {
-      await callBack(JSON.parse(body) as Record<string, unknown>, { status: 'failed' });
+      await sendCallback(JSON.parse(body) as Record<string, unknown>, { status: 'failed' });
       return { status: 200 };
     };
     expect(await send()).toMatchObject({ status: 'failed' });
@@ -310,15 +313,15 @@ describe('a request to a task', () => {
   it('does not follow redirects, and is not sent to an address that the egress policy blocks [T10.2]', async () => {
     run = await makeTaskRun({});
     respond = () => Promise.resolve({ status: 307, location: `${url}/elsewhere` });
-    expect((await failure(send())).message).toMatch(/returned HTTP 307; redirects are not followed$/);
-    expect(seen.map(({ path }) => path)).toEqual(['/scan?x=1']);
+    expect((await expectFailure(send())).message).toMatch(/returned HTTP 307; redirects are not followed$/);
+    expect(received.map(({ path }) => path)).toEqual(['/scan?x=1']);
     run = await makeTaskRun({});
     const strict = { ...deps, outgoing: { ...deps.outgoing, egress: createEgressPolicy() } };
     expect(await send('pre_plan', strict)).toMatchObject({
       status: 'error',
       message: expect.stringMatching(/^EgressRefused: 127\.0\.0\.1:\d+ is not allowed/) as string,
     });
-    expect(seen).toHaveLength(1);
+    expect(received).toHaveLength(1);
   });
 
   it('redacts its token and key from error messages [T10.2] [T2.3]', async () => {
@@ -327,7 +330,7 @@ describe('a request to a task', () => {
       const { access_token: token } = JSON.parse(body) as { access_token: string };
       return Promise.resolve({ status: 400, text: `${KEY} ${token}` });
     };
-    const { message } = await failure(send());
+    const { message } = await expectFailure(send());
     expect(message).toMatch(/returned HTTP 400 \("\[redacted\] \[redacted\]"\)$/);
     expect((await results()).message).toBe(message);
   });
@@ -337,9 +340,9 @@ describe('a request to a task', () => {
     const { tfCancelTasks } = createTaskActivities(deps);
     expect(await tfCancelTasks({ run, stage: 'pre_plan' })).toMatchObject([{ status: 'cancelled' }]);
     expect(await send()).toMatchObject({ status: 'cancelled' });
-    expect(seen).toEqual([]);
+    expect(received).toEqual([]);
     run = randomUUID();
-    expect((await failure(send())).nonRetryable).toBe(true);
+    expect((await expectFailure(send())).nonRetryable).toBe(true);
   });
 
   it('cannot reach other server routes through a forged run, stage or task [T2.6]', async () => {
@@ -362,10 +365,10 @@ describe('a request to a task', () => {
         () => tfCancelTasks({ run, stage }),
         () => new MockActivityEnvironment({}, QUIET).run(tfSendTask, { run: made, stage, task: made }),
       ])
-        expect([made, (await failure(work())).nonRetryable]).toEqual([made, true]);
+        expect([made, (await expectFailure(work())).nonRetryable]).toEqual([made, true]);
     }
     expect((await results()).status).toBe('pending');
-    expect(seen).toEqual([]);
+    expect(received).toEqual([]);
   });
 });
 
@@ -376,9 +379,9 @@ describe('workflows', () => {
   let running: Promise<unknown>;
   let client: Client;
   let native: NativeConnection;
-  let removeDefinition: () => Promise<void>;
+  let removeCrd: () => Promise<void>;
   beforeAll(async () => {
-    removeDefinition = await installDefinition(bench.kube, 'RunTask');
+    removeCrd = await installTerraformCrd(env.kube, 'RunTask');
     const { temporal: address, temporalNamespace: namespace } = servers;
     native = await NativeConnection.connect({ address });
     client = new Client({ connection: await Connection.connect({ address }), namespace });
@@ -398,26 +401,26 @@ describe('workflows', () => {
     running = Promise.all([worker.run(), parents.run()]);
     // The bridge also pings new RunTasks. Stop it, so that only the tests send pings.
     const labels = { [LABELS.admission]: 'disabled' };
-    const own = { apiVersion: 'v1', kind: 'Namespace', name: bench.namespace };
-    await bench.kube.patch(own, { metadata: { labels } }, { kind: 'merge' });
+    const own = { apiVersion: 'v1', kind: 'Namespace', name: env.namespace };
+    await env.kube.patch(own, { metadata: { labels } }, { kind: 'merge' });
     await kill('bridge');
   });
   afterAll(async () => {
     worker.shutdown();
     parents.shutdown();
     await running;
-    await mend();
+    await repairStack();
     await client.connection.close();
     await native.close();
-    await removeDefinition();
+    await removeCrd();
   });
 
   /** Creates a RunTask and pings it as the bridge does. */
   async function ping(spec: Partial<RunTaskSpec>, change: Partial<ObjectRef> = {}): Promise<PingAnswer> {
-    const made = await bench.kube.create<RunTask>({
+    const made = await env.kube.create<RunTask>({
       apiVersion: 'iac.drover.dev/v1alpha1',
       kind: 'RunTask',
-      metadata: { name: `task-${randomUUID().slice(0, 8)}`, namespace: bench.namespace },
+      metadata: { name: `task-${randomUUID().slice(0, 8)}`, namespace: env.namespace },
       spec: { endpointUrl: `${url}/scan`, ...spec },
     });
     const { name, namespace, uid, generation } = made.metadata;
@@ -433,18 +436,18 @@ describe('workflows', () => {
     const signed = { hmacKeySecretRef: keyIn('hmac'), serviceAccountName: 'reader' };
     expect(await ping(signed)).toEqual({ kind: 'answered' });
     expect(sentBody()).toMatchObject({ stage: 'test', access_token: 'test-token', run_id: null });
-    const { headers, body } = seen[0]!;
+    const { headers, body } = received[0]!;
     expect(headers['x-tfc-task-signature']).toBe(createHmac('sha512', KEY).update(body).digest('hex'));
     respond = () => Promise.resolve({ status: 204 });
     expect(await ping({})).toMatchObject({ reason: 'NotAnswered', message: expect.stringContaining('204') });
     expect(await ping({ ...signed, serviceAccountName: 'powerless' })).toMatchObject({ reason: 'Forbidden' });
-    expect(seen).toHaveLength(2);
+    expect(received).toHaveLength(2);
   });
 
   it('a ping requires a matching object in the cluster [T10.1]', async () => {
     expect(await ping({}, { uid: randomUUID() })).toMatchObject({ reason: 'Gone' });
     expect(await ping({}, { name: 'another' })).toMatchObject({ reason: 'Gone' });
-    expect(seen).toEqual([]);
+    expect(received).toEqual([]);
   });
 
   /** Starts a child workflow as a run does. @returns the child's handle */
@@ -478,9 +481,9 @@ describe('workflows', () => {
       .toBe(true);
     return handle;
   }
-  const stageOf = (): Promise<WorkflowHandle> =>
+  const startStage = (): Promise<WorkflowHandle> =>
     startAsRun(
-      { type: TF_WORKFLOWS.taskStage, id: (parent) => childIds.tasks(parent, 'pre_plan') },
+      { type: TF_WORKFLOWS.taskStage, id: (parent) => runChildWorkflowIds.tasks(parent, 'pre_plan') },
       (parent) =>
         ({
           cluster,
@@ -494,33 +497,33 @@ describe('workflows', () => {
 
   it('a stage retries a task, accepts its heartbeat, and ends as soon as the result arrives [T10.3] [T10.5] [T17.1]', async () => {
     run = await makeTaskRun({});
-    respond = () => Promise.resolve({ status: seen.length === 1 ? 503 : 200 });
-    const handle = await stageOf();
-    await expect.poll(() => seen.length, { timeout: 30_000 }).toBe(2);
+    respond = () => Promise.resolve({ status: received.length === 1 ? 503 : 200 });
+    const handle = await startStage();
+    await expect.poll(() => received.length, { timeout: 30_000 }).toBe(2);
     expect(sentBody(1).task_result_id).toBe(sentBody(0).task_result_id);
-    expect(await callBack(sentBody(1), { status: 'running' })).toBe(200);
+    expect(await sendCallback(sentBody(1), { status: 'running' })).toBe(200);
     await expect.poll(async () => (await results()).status, { timeout: 30_000 }).toBe('running');
-    const saidAt = Date.now();
-    expect(await callBack(sentBody(1), { status: 'passed', message: 'fine' })).toBe(200);
+    const reportedAt = Date.now();
+    expect(await sendCallback(sentBody(1), { status: 'passed', message: 'fine' })).toBe(200);
     expect(await handle.result()).toMatchObject([{ name: 'scan', status: 'passed', message: 'fine' }]);
     // If the callback were missed, the wait would take a minute, and each of its requests ten seconds.
-    expect(Date.now() - saidAt).toBeLessThan(5000);
+    expect(Date.now() - reportedAt).toBeLessThan(5000);
   });
 
   it('cancelling a stage cancels its unfinished tasks, and later callbacks are rejected [T10.4] [T10.6]', async () => {
     run = await makeTaskRun({});
-    const handle = await stageOf();
-    await expect.poll(() => seen.length, { timeout: 30_000 }).toBe(1);
+    const handle = await startStage();
+    await expect.poll(() => received.length, { timeout: 30_000 }).toBe(1);
     await handle.cancel();
     expect(await handle.result()).toMatchObject([{ name: 'scan', status: 'cancelled' }]);
-    expect(await callBack(sentBody(), { status: 'passed' })).toBe(410);
+    expect(await sendCallback(sentBody(), { status: 'passed' })).toBe(410);
     expect(await results()).toMatchObject({ status: 'cancelled' });
   });
 
   it("a notification is sent to every target, with each target's retry count [T11.1] [T11.3]", async () => {
     const target: PinnedTarget = {
       name: 'ops',
-      namespace: bench.namespace,
+      namespace: env.namespace,
       notificationType: 'webhook',
       endpointUrl: `${url}/hook`,
       events: ['task_failed'],
@@ -533,7 +536,7 @@ describe('workflows', () => {
     run = await makeTaskRun({}, { notifications });
     respond = ({ path }) => Promise.resolve({ status: path === '/hook' ? 500 : 200 });
     const handle = await startAsRun(
-      { type: TF_WORKFLOWS.notify, id: (parent) => childIds.notify(parent, 'task_failed') },
+      { type: TF_WORKFLOWS.notify, id: (parent) => runChildWorkflowIds.notify(parent, 'task_failed') },
       (parent) =>
         ({
           cluster,
@@ -543,12 +546,12 @@ describe('workflows', () => {
           targets: ['ops', 'other'],
         }) satisfies TfNotifyInput,
     );
-    const told: unknown = await handle.result();
-    expect(told).toMatchObject([
+    const deliveries: unknown = await handle.result();
+    expect(deliveries).toMatchObject([
       { name: 'ops', status: 'failed', responseStatusCode: 500 },
       { name: 'other', status: 'success', responseStatusCode: 200 },
     ]);
-    expect(seen.filter(({ path }) => path === '/hook')).toHaveLength(2);
+    expect(received.filter(({ path }) => path === '/hook')).toHaveLength(2);
   });
 });
 
@@ -579,25 +582,25 @@ describe('the example run task', () => {
     const signed = { hmacKeySecretRef: keyIn('hmac'), serviceAccountName: 'reader' };
     const one = { ...signed, endpointUrl, stages: ['post_plan'] as PinnedRunTask['stages'] };
     run = await makeTaskRun(one);
-    await bringPlan(server, run, PLAN_OF_ONE);
+    await uploadPlan(server, run, ONE_RESOURCE_PLAN);
     await send('post_plan');
     expect(await ended()).toMatchObject({
       status: 'passed',
       message: '0 of 1 resources are destroyed; 0 may be',
     });
     const destroying = {
-      ...PLAN_OF_ONE,
+      ...ONE_RESOURCE_PLAN,
       artefacts: new Map([
-        ...PLAN_OF_ONE.artefacts,
+        ...ONE_RESOURCE_PLAN.artefacts,
         ['planJson', Buffer.from('{"resource_changes":[{"change":{"actions":["delete","create"]}}]}')],
       ]),
     };
     run = await makeTaskRun(one);
-    await bringPlan(server, run, destroying);
+    await uploadPlan(server, run, destroying);
     await send('post_plan');
     expect(await ended()).toMatchObject({ status: 'failed', message: expect.stringMatching(/^1 of 1/) });
     run = await makeTaskRun({ endpointUrl });
-    expect((await failure(send())).message).toMatch(/returned HTTP 401$/);
+    expect((await expectFailure(send())).message).toMatch(/returned HTTP 401$/);
     for (const [body, status] of [
       ['', 401],
       ['not json', 400],
@@ -612,7 +615,7 @@ describe('the example run task', () => {
 describe('a notification target', () => {
   const targetOf = (more: Partial<PinnedTarget> = {}): PinnedTarget => ({
     name: 'ops',
-    namespace: bench.namespace,
+    namespace: env.namespace,
     notificationType: 'webhook',
     endpointUrl: `${url}/hook`,
     events: ['approval_required'],
@@ -627,7 +630,7 @@ describe('a notification target', () => {
     const enforcementLevel = 'advisory';
     run = await makeTaskRun({ enforcementLevel }, { notifications: [targetOf(more)] });
   };
-  const tell = (attempt = 1, more: { about?: string; event?: RunEvent } = {}): Promise<DeliveryAnswer> =>
+  const deliver = (attempt = 1, more: { about?: string; event?: RunEvent } = {}): Promise<DeliveryAnswer> =>
     new MockActivityEnvironment({ attempt }, QUIET).run(createTaskActivities(deps).tfDeliver, {
       run,
       event: 'approval_required' as const,
@@ -652,9 +655,9 @@ describe('a notification target', () => {
       serviceAccountName: 'reader',
       customHeaders: { 'X-Team': 'blue', 'X-IaC-Event': 'forged', 'x-iac-signature': 'forged' },
     });
-    await bringPlan(server, run, PLAN_OF_ONE);
-    expect(await tell()).toEqual({ status: 'success', responseStatusCode: 200 });
-    const { headers, body, path } = seen[0]!;
+    await uploadPlan(server, run, ONE_RESOURCE_PLAN);
+    expect(await deliver()).toEqual({ status: 'success', responseStatusCode: 200 });
+    const { headers, body, path } = received[0]!;
     expect(path).toBe('/hook');
     expect(headers).toMatchObject({
       'x-team': 'blue',
@@ -679,7 +682,7 @@ describe('a notification target', () => {
       workspace: {
         id: pin.workspace,
         name: 'network',
-        namespace: bench.namespace,
+        namespace: env.namespace,
         terraform_version: 'latest',
         app_url: null,
       },
@@ -694,28 +697,30 @@ describe('a notification target', () => {
       { event: 'task_completed' },
       { about: 'go to evil.example' },
     ] as const)
-      expect(await tell(1, forged)).toMatchObject({ status: 'failed' });
-    expect(seen).toEqual([]);
+      expect(await deliver(1, forged)).toMatchObject({ status: 'failed' });
+    expect(received).toEqual([]);
   });
 
   it('is retried with its configured count and interval, after which its last response is reported [T11.3]', async () => {
     await makeTargetRun();
     respond = () => Promise.resolve({ status: 500, text: 'no' });
     for (const attempt of [1, 2]) {
-      const { nextRetryDelay, nonRetryable } = await failure(tell(attempt));
+      const { nextRetryDelay, nonRetryable } = await expectFailure(deliver(attempt));
       expect([nextRetryDelay, nonRetryable]).toEqual(['7 s', false]);
     }
-    expect(await tell(3)).toEqual({
+    expect(await deliver(3)).toEqual({
       status: 'failed',
       responseStatusCode: 500,
       errorMessage: expect.stringMatching(/^127\.0\.0\.1:\d+ returned HTTP 500 \("no"\)$/) as string,
     });
-    expect(seen[0]!.headers).not.toHaveProperty('x-iac-signature');
+    expect(received[0]!.headers).not.toHaveProperty('x-iac-signature');
     respond = () => Promise.resolve({ status: 410 });
-    expect(await tell()).toMatchObject({ status: 'failed', responseStatusCode: 410 });
+    expect(await deliver()).toMatchObject({ status: 'failed', responseStatusCode: 410 });
     respond = () => Promise.resolve({ status: 302, location: `${url}/elsewhere` });
-    expect((await failure(tell())).message).toMatch(/returned HTTP 302; redirects are not followed$/);
-    expect(seen.map(({ path }) => path)).not.toContain('/elsewhere');
+    expect((await expectFailure(deliver())).message).toMatch(
+      /returned HTTP 302; redirects are not followed$/,
+    );
+    expect(received.map(({ path }) => path)).not.toContain('/elsewhere');
   });
 
   it('is not notified if its key or URL cannot be read, or if it sets a reserved HTTP header [T11.2] [T11.3]', async () => {
@@ -728,22 +733,22 @@ describe('a notification target', () => {
     ];
     for (const [target, message] of cases) {
       await makeTargetRun(target);
-      expect(await tell()).toEqual({
+      expect(await deliver()).toEqual({
         status: 'failed',
         errorMessage: expect.stringMatching(message) as string,
       });
     }
-    expect(seen).toEqual([]);
+    expect(received).toEqual([]);
   });
 
   it('that is a Lark bot receives a plain-text card, signed again on each attempt, and its URL is never revealed [T11.2] [T11.3]', async () => {
     await makeBotRun();
     respond = () => Promise.resolve({ status: 200, text: '{"code":11232,"msg":"too many"}' });
-    const { message } = await failure(tell());
+    const { message } = await expectFailure(deliver());
     expect(message).toMatch(/^127\.0\.0\.1:\d+ returned HTTP 200 .*11232.*; expected code 0/);
     respond = () => Promise.resolve({ status: 200, text: '{"code":0}' });
     await new Promise((resolve) => setTimeout(resolve, 1100));
-    expect(await tell(2)).toEqual({ status: 'success', responseStatusCode: 200 });
+    expect(await deliver(2)).toEqual({ status: 'success', responseStatusCode: 200 });
     const [first, second] = [sentBody(0), sentBody(1)];
     for (const { timestamp, sign } of [first, second]) {
       const right = createHmac('sha256', `${timestamp as string}\n${KEY}`).digest('base64');
@@ -753,7 +758,7 @@ describe('a notification target', () => {
     expect(JSON.stringify(first.card)).toContain('"content":"move"');
     expect(JSON.stringify(first.card)).not.toContain('lark_md');
     respond = ({ path }) => Promise.resolve({ status: 500, text: path });
-    expect((await failure(tell())).message).not.toContain('canary-of-the-url');
+    expect((await expectFailure(deliver())).message).not.toContain('canary-of-the-url');
   });
 
   it('that is a Lark bot succeeds only on code 0, is not retried on 190xx, and receives at most 20 KB [T11.3]', async () => {
@@ -768,7 +773,7 @@ describe('a notification target', () => {
     ];
     for (const [text, end] of cases) {
       respond = () => Promise.resolve({ status: 200, text });
-      const what = await tell().then(
+      const what = await deliver().then(
         ({ status }) => status,
         () => 'again',
       );
@@ -777,9 +782,9 @@ describe('a notification target', () => {
     const [description, requester] = ['\u{1f692}'.repeat(2000), '\u{1f692}'.repeat(2000)];
     const { endpointUrl: _, ...rest } = targetOf(bot);
     run = await makeTaskRun({}, { notifications: [rest], about: { ...about, requester, description } });
-    seen = [];
+    received = [];
     respond = () => Promise.resolve({ status: 200, text: '{"code":0}' });
-    await tell(1, { about: 'HostSilent' });
-    expect(Buffer.byteLength(seen[0]!.body)).toBeLessThanOrEqual(20 * 1024);
+    await deliver(1, { about: 'HostSilent' });
+    expect(Buffer.byteLength(received[0]!.body)).toBeLessThanOrEqual(20 * 1024);
   });
 });

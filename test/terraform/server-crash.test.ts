@@ -7,23 +7,31 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { pollFor } from '../support/poll.js';
 import { DIGEST_HEADER } from '../../api/terraform/operation.js';
-import type { KeyRing } from '../../runtime/encryption/key-ring.js';
-import { mintToken, type TokenBearer } from '../../components/terraform/shared/server-tokens.js';
+import type { Keyring } from '../../runtime/encryption/key-ring.js';
+import { mintServerToken, type TokenBearer } from '../../components/terraform/shared/server-tokens.js';
 import type { PinnedRunTask } from '../../api/terraform/run-pin.js';
 import type { TaskRequestFacts } from '../../api/terraform/run-task.js';
-import { startPostgres, type OwnPostgres } from './support/own-postgres.js';
-import { askWith, digestOf, good, makeKeys, ringIn, type Ask, type OwnServer } from './support/own-server.js';
-import { bringPlan, makeRun, prepareApply } from './support/runs.js';
-import { ServerEnded, startServerProcess, type ServerProcess } from './support/server-process.js';
+import { startPostgres, type TestPostgres } from './support/own-postgres.js';
+import {
+  createRequestSender,
+  digestOf,
+  expectOk,
+  writeTestKeyring,
+  openTestKeyring,
+  type SendServerRequest,
+  type TestStateServer,
+} from './support/own-server.js';
+import { uploadPlan, seedRun, prepareApply } from './support/runs.js';
+import { ServerExitedError, startServerProcess, type ServerProcess } from './support/server-process.js';
 
 let folder: string;
-let ring: KeyRing;
+let keyring: Keyring;
 let settings: Record<string, string>;
 let running: ServerProcess | undefined;
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-server-'));
-  const keys = await makeKeys(folder);
-  ring = await ringIn(keys);
+  const keys = await writeTestKeyring(folder);
+  keyring = await openTestKeyring(keys);
   settings = { DROVER_STORE_KEYS: keys };
 });
 afterEach(async () => {
@@ -32,10 +40,11 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-async function start(): Promise<Pick<OwnServer, 'as' | 'bridge' | 'worker'>> {
+async function start(): Promise<Pick<TestStateServer, 'as' | 'bridge' | 'worker'>> {
   running = await startServerProcess(settings);
   const { url } = running;
-  const as = (bearer: TokenBearer): Ask => askWith(url, () => mintToken(ring, bearer));
+  const as = (bearer: TokenBearer): SendServerRequest =>
+    createRequestSender(url, () => mintServerToken(keyring, bearer));
   return { as, bridge: as({ purpose: 'bridge', id: '' }), worker: as({ purpose: 'worker', id: '' }) };
 }
 
@@ -43,7 +52,7 @@ const RUNNER = { hostId: 'host-1', bootId: 'b', pid: 1, startTime: '1' };
 const ENGINE = { name: 'terraform', version: '1.11.4', digest: 'e'.repeat(64) };
 
 /** Builds a state of about 100 KB with unique content. */
-function stateOf(serial: number): Buffer {
+function buildState(serial: number): Buffer {
   const filling = randomBytes(50_000).toString('hex');
   return Buffer.from(
     JSON.stringify({
@@ -60,13 +69,13 @@ function stateOf(serial: number): Buffer {
 
 /** Begins an apply with a fake runner. @returns the operation ID */
 async function beginApply(
-  server: Pick<OwnServer, 'as' | 'bridge' | 'worker'>,
+  server: Pick<TestStateServer, 'as' | 'bridge' | 'worker'>,
   workspace: string,
 ): Promise<string> {
-  const own = server as OwnServer;
-  const run = await makeRun(own, workspace, { archive: Buffer.from('a'), variables: Buffer.from('[]') });
+  const own = server as TestStateServer;
+  const run = await seedRun(own, workspace, { archive: Buffer.from('a'), variables: Buffer.from('[]') });
   const plan = { hasChanges: true, add: 1, change: 0, destroy: 0, resources: [], resourceCount: 0 };
-  await bringPlan(own, run, {
+  await uploadPlan(own, run, {
     artefacts: new Map([['planFile', Buffer.from('plan')]]),
     result: {
       operation: '',
@@ -87,21 +96,21 @@ async function beginApply(
   const { id, lineage, serial } = operation;
   const nonce = randomBytes(32).toString('hex');
   const begin = { nonce, runner: RUNNER, engine: ENGINE, lineage, serial };
-  await good(server.as({ purpose: 'operation', id })('POST', `/ops/v1/${id}/begin`, begin));
+  await expectOk(server.as({ purpose: 'operation', id })('POST', `/ops/v1/${id}/begin`, begin));
   return id;
 }
 
 /** Writes states sequentially until a request fails. @returns the last acknowledged serial */
-async function writeUntilGone(
-  ask: Ask,
+async function writeUntilFailure(
+  ask: SendServerRequest,
   id: string,
   { from, acknowledged }: { from: number; acknowledged: () => void },
 ): Promise<number> {
   for (let serial = from; ; serial += 1) {
     try {
-      const state = stateOf(serial);
-      await good(ask('PUT', `/ops/v1/${id}/state`, state, { [DIGEST_HEADER]: digestOf(state) }));
-      await good(ask('POST', `/ops/v1/${id}/state`, { digest: digestOf(state) }));
+      const state = buildState(serial);
+      await expectOk(ask('PUT', `/ops/v1/${id}/state`, state, { [DIGEST_HEADER]: digestOf(state) }));
+      await expectOk(ask('POST', `/ops/v1/${id}/state`, { digest: digestOf(state) }));
       acknowledged();
     } catch {
       return serial - 1;
@@ -110,7 +119,7 @@ async function writeUntilGone(
 }
 
 /** Reads the newest final state in full and returns its serial. */
-async function newestSerial(ask: Ask, workspace: string): Promise<number> {
+async function newestSerial(ask: SendServerRequest, workspace: string): Promise<number> {
   const { status, bytes } = await ask('GET', `/state/v1/${workspace}`);
   if (status === 204) return 0;
   expect(status).toBe(200);
@@ -118,7 +127,11 @@ async function newestSerial(ask: Ask, workspace: string): Promise<number> {
 }
 
 /** Calls `kill` during writes, `rounds` times, and checks after each that no acknowledged state was lost. */
-async function strike(rounds: number, kill: () => Promise<void>, heal: () => Promise<void>): Promise<void> {
+async function killDuringWrites(
+  rounds: number,
+  kill: () => Promise<void>,
+  restore: () => Promise<void>,
+): Promise<void> {
   const workspace = randomUUID();
   let server = await start();
   const id = await beginApply(server, workspace);
@@ -127,12 +140,12 @@ async function strike(rounds: number, kill: () => Promise<void>, heal: () => Pro
     const as = server.as({ purpose: 'operation', id });
     let writing: Promise<number> | undefined;
     await new Promise<void>((first) => {
-      writing = writeUntilGone(as, id, { from: last + 1, acknowledged: first });
+      writing = writeUntilFailure(as, id, { from: last + 1, acknowledged: first });
     });
     await sleep(Math.random() * 250);
     await kill();
     const acknowledged = (await writing) ?? 0;
-    await heal();
+    await restore();
     server = await pollFor('a server', () => (running === undefined ? start() : server));
     const found = await pollFor('the store', () =>
       newestSerial(server.worker, workspace).catch(() => undefined),
@@ -156,7 +169,7 @@ describe('on files', () => {
   });
 
   it('a server that is killed again and again loses no state that it has acknowledged [T9.1] [T16.4]', async () => {
-    await strike(5, killServer, () => Promise.resolve());
+    await killDuringWrites(5, killServer, () => Promise.resolve());
   });
 
   it('serves run tasks on a separate public listener, and keeps their results across a crash [T2.2] [T10.4]', async () => {
@@ -175,43 +188,43 @@ describe('on files', () => {
       maxRunSeconds: 3600,
     } satisfies PinnedRunTask;
     const inputs = { archive: Buffer.from('a'), variables: Buffer.from('[]'), pin: { tasks: [task] } };
-    const run = await makeRun({ bridge, worker } as OwnServer, randomUUID(), inputs);
-    expect(await good(bridge('GET', '/tasks/v1'))).toEqual({ publicUrl });
+    const run = await seedRun({ bridge, worker } as TestStateServer, randomUUID(), inputs);
+    expect(await expectOk(bridge('GET', '/tasks/v1'))).toEqual({ publicUrl });
     const path = `/runs/v1/${run}/tasks/pre_plan`;
-    const { request } = await good(worker('POST', `${path}/scan/call`, {}));
+    const { request } = await expectOk(worker('POST', `${path}/scan/call`, {}));
     const { callbackUrl, token } = request as TaskRequestFacts;
     expect(callbackUrl.startsWith(`${publicUrl}/api/v2/task-results/taskrs-`)).toBe(true);
-    const say = async (): Promise<number> => {
+    const sendCallback = async (): Promise<number> => {
       const { pathname } = new URL(callbackUrl);
       const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
       const body = '{"status":"passed"}';
       return (await fetch(`${running!.publicUrl}${pathname}`, { method: 'PATCH', headers, body })).status;
     };
-    expect(await say()).toBe(200);
+    expect(await sendCallback()).toBe(200);
     expect((await fetch(`${running!.publicUrl}/runs/v1/${run}/pin`)).status).toBe(404);
     await running!.kill();
     // The acknowledged result survived, and repeating the callback is still idempotent.
     const after = await start();
-    expect(await good(after.worker('GET', path))).toMatchObject({ results: [{ status: 'passed' }] });
-    expect(await say()).toBe(200);
+    expect(await expectOk(after.worker('GET', path))).toMatchObject({ results: [{ status: 'passed' }] });
+    expect(await sendCallback()).toBe(200);
   });
 
   it('rejects a public URL that would expose tokens, and a non-loopback listener without a certificate [T2.2]', async () => {
-    for (const [more, said] of [
+    for (const [more, expected] of [
       [{ DROVER_PUBLIC_URL: 'http://tasks.example.org' }, /--public-url .* must be https/],
       [{ DROVER_PUBLIC_URL: 'https://tasks.example.org/a' }, /--public-url .* without a path/],
       [{ DROVER_PUBLIC_HOST: '0.0.0.0' }, /--public-host 0\.0\.0\.0 is not a loopback address/],
       [{ DROVER_PUBLIC_TLS_CERT: '/x' }, /--public-tls-cert and --public-tls-key must be set together/],
     ] as const)
-      await expect(startServerProcess({ ...settings, ...more })).rejects.toThrow(said);
+      await expect(startServerProcess({ ...settings, ...more })).rejects.toThrow(expected);
   });
 
   it('a second server exits and names the process that holds the store [T9.1]', async () => {
     await start();
     const second = await startServerProcess(settings).catch((error: unknown) => error);
-    expect(second).toBeInstanceOf(ServerEnded);
-    expect((second as ServerEnded).code).toBe(1);
-    expect((second as ServerEnded).message).toMatch(/in use by process \d+/);
+    expect(second).toBeInstanceOf(ServerExitedError);
+    expect((second as ServerExitedError).code).toBe(1);
+    expect((second as ServerExitedError).message).toMatch(/in use by process \d+/);
   });
 
   it('a server does not start with a different key than the store was written with, and names the key [T9.1]', async () => {
@@ -219,15 +232,16 @@ describe('on files', () => {
     expect(await running!.stop()).toBe(0);
     running = undefined;
     const other = await mkdtemp(join(folder, 'other-'));
-    const ended = await startServerProcess({ ...settings, DROVER_STORE_KEYS: await makeKeys(other) }).catch(
-      (error: unknown) => error,
-    );
+    const ended = await startServerProcess({
+      ...settings,
+      DROVER_STORE_KEYS: await writeTestKeyring(other),
+    }).catch((error: unknown) => error);
     expect(ended).toMatchObject({ code: 1, message: expect.stringMatching(/k1\W+ differs from the key/) });
   });
 });
 
 describe('in PostgreSQL', { tags: ['nightly'] }, () => {
-  let postgres: OwnPostgres;
+  let postgres: TestPostgres;
   beforeEach(async () => {
     postgres = await startPostgres();
     settings.DROVER_STORE_URL = await postgres.database();
@@ -235,10 +249,10 @@ describe('in PostgreSQL', { tags: ['nightly'] }, () => {
   afterEach(() => postgres.close());
 
   it('a server that is killed again and again loses no state that it has acknowledged [T9.1] [T16.4]', async () => {
-    await strike(5, killServer, () => Promise.resolve());
+    await killDuringWrites(5, killServer, () => Promise.resolve());
   });
 
   it('a database that is killed repeatedly loses no acknowledged state [T16.4]', async () => {
-    await strike(3, postgres.kill, postgres.start);
+    await killDuringWrites(3, postgres.kill, postgres.start);
   });
 });

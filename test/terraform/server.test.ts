@@ -12,17 +12,23 @@ import {
 } from '../../api/terraform/bounds.js';
 import { DIGEST_HEADER, type OperationView } from '../../api/terraform/operation.js';
 import type { OperationResult } from '../../api/terraform/operation-result.js';
-import { keepState } from '../../components/terraform/server/state-reading.js';
-import { digestOf, good, startOwnServer, type Ask, type OwnServer } from './support/own-server.js';
-import { bringPlan, makeRun, prepare, prepareApply, preparePlan } from './support/runs.js';
+import { storeCompleteState } from '../../components/terraform/server/state-reading.js';
+import {
+  digestOf,
+  expectOk,
+  startTestStateServer,
+  type SendServerRequest,
+  type TestStateServer,
+} from './support/own-server.js';
+import { uploadPlan, seedRun, prepareTestOperation, prepareApply, preparePlan } from './support/runs.js';
 
 let folder: string;
-let server: OwnServer;
+let server: TestStateServer;
 let workspace: string;
 let run: string;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-server-'));
-  server = await startOwnServer({ folder });
+  server = await startTestStateServer({ folder });
 });
 afterAll(async () => {
   await server.close();
@@ -31,11 +37,11 @@ afterAll(async () => {
 const INPUTS = { archive: Buffer.from('archive'), variables: Buffer.from('[]') };
 beforeEach(async () => {
   workspace = randomUUID();
-  run = await makeRun(server, workspace, INPUTS);
+  run = await seedRun(server, workspace, INPUTS);
 });
 
-const ofOperation = (id: string): Ask => server.as({ purpose: 'operation', id });
-const reasonOf = async (asked: ReturnType<Ask>): Promise<string> => {
+const asOperation = (id: string): SendServerRequest => server.as({ purpose: 'operation', id });
+const getReason = async (asked: ReturnType<SendServerRequest>): Promise<string> => {
   const { status, body } = await asked;
   return status < 300 ? 'done' : (body.error as { reason: string }).reason;
 };
@@ -43,7 +49,7 @@ const RUNNER = { hostId: 'host-1', bootId: 'b', pid: 1, startTime: '1' };
 const ENGINE = { name: 'terraform' as const, version: '1.11.4', digest: 'e'.repeat(64) };
 const sync = (more: object = {}) => ({ runner: RUNNER, step: 'planning', log: {}, moves: [], ...more });
 
-function planned(more: Partial<OperationResult> = {}): OperationResult {
+function buildPlanResult(more: Partial<OperationResult> = {}): OperationResult {
   const plan = { hasChanges: true, add: 1, change: 0, destroy: 0, resources: [], resourceCount: 0 };
   return {
     operation: '',
@@ -61,8 +67,8 @@ function planned(more: Partial<OperationResult> = {}): OperationResult {
     ...more,
   };
 }
-const PLAN = { result: planned(), artefacts: new Map([['planFile', Buffer.from('plan')]]) };
-const beginOf = (operation: { lineage: string; serial: number }, engine = ENGINE) => ({
+const PLAN = { result: buildPlanResult(), artefacts: new Map([['planFile', Buffer.from('plan')]]) };
+const buildBeginRequest = (operation: { lineage: string; serial: number }, engine = ENGINE) => ({
   nonce: randomBytes(32).toString('hex'),
   runner: RUNNER,
   engine,
@@ -72,21 +78,23 @@ const beginOf = (operation: { lineage: string; serial: number }, engine = ENGINE
 
 /** Reports the result of an apply as its runner does. */
 const endApply = (id: string, more: Partial<OperationResult> = {}) => {
-  const { plan: _, ...result } = planned({ operation: id, kind: 'apply', step: 'saving_state' });
+  const { plan: _, ...result } = buildPlanResult({ operation: id, kind: 'apply', step: 'saving_state' });
   const end = { kind: 'engine', end: { kind: 'exited', code: 0 } };
-  return good(ofOperation(id)('PUT', `/ops/v1/${id}/result`, { ...result, end, ...more }));
+  return expectOk(asOperation(id)('PUT', `/ops/v1/${id}/result`, { ...result, end, ...more }));
 };
 
 /** Uploads a plan, permits it and begins the apply. */
-async function startedApply(of = run): Promise<{ id: string; turn: number }> {
-  await bringPlan(server, of, PLAN);
+async function startApply(of = run): Promise<{ id: string; turn: number }> {
+  await uploadPlan(server, of, PLAN);
   const { operation } = await prepareApply(server, of);
-  await good(ofOperation(operation.id)('POST', `/ops/v1/${operation.id}/begin`, beginOf(operation)));
-  const { turn } = await good(server.worker('GET', `/runs/v1/${of}/slot`));
+  await expectOk(
+    asOperation(operation.id)('POST', `/ops/v1/${operation.id}/begin`, buildBeginRequest(operation)),
+  );
+  const { turn } = await expectOk(server.worker('GET', `/runs/v1/${of}/slot`));
   return { id: operation.id, turn: turn as number };
 }
-const heldAfter = async (asked: ReturnType<Ask>): Promise<unknown> =>
-  (((await good(asked)).held ?? { kind: 'nobody' }) as { kind: string }).kind;
+const heldAfter = async (asked: ReturnType<SendServerRequest>): Promise<unknown> =>
+  (((await expectOk(asked)).held ?? { kind: 'nobody' }) as { kind: string }).kind;
 const release = (of: string, turn: number, more = {}) =>
   server.worker('POST', `/runs/v1/${of}/release`, { turn, ...more });
 const free = (turn: number) => server.bridge('POST', `/state/v1/${workspace}/free`, { turn });
@@ -97,7 +105,7 @@ describe('tokens [T2.3] [T2.6]', () => {
     const { id } = (await preparePlan(server, run)).operation;
     const response = await fetch(`${server.url}/ops/v1/${id}`);
     expect(response.status).toBe(401);
-    expect(await reasonOf(server.withToken('drover1.worker...x')('GET', `/ops/v1/${id}`))).toBe(
+    expect(await getReason(server.withToken('drover1.worker...x')('GET', `/ops/v1/${id}`))).toBe(
       'Unauthenticated',
     );
     expect((await server.worker('GET', '/somewhere/else')).status).toBe(404);
@@ -105,20 +113,20 @@ describe('tokens [T2.3] [T2.6]', () => {
 
   it('each token grants access only to its own routes', async () => {
     const { id } = (await preparePlan(server, run)).operation;
-    const other = await makeRun(server, randomUUID(), INPUTS);
+    const other = await seedRun(server, randomUUID(), INPUTS);
     const foreign = (await preparePlan(server, other)).operation.id;
     const pool = server.as({ purpose: 'pool', id: 'north' });
-    const who = {
+    const callers = {
       bridge: server.bridge,
       worker: server.worker,
       pool,
-      own: ofOperation(id),
-      other: ofOperation(foreign),
+      own: asOperation(id),
+      other: asOperation(foreign),
     };
     const permit = { planDigest: 'd'.repeat(64), answers: [] };
     const interrupt = { kind: 'interrupt', order: { by: 'request', reason: 'r' } };
     const released = { kind: 'lost', proof: { kind: 'released', by: 'b', reason: 'r' } };
-    const cases: [method: string, path: string, body: unknown, allowed: (keyof typeof who)[]][] = [
+    const cases: [method: string, path: string, body: unknown, allowed: (keyof typeof callers)[]][] = [
       ['PUT', `/runs/v1/${run}/permit`, permit, ['bridge']],
       ['PUT', `/runs/v1/${run}/pin`, {}, ['bridge']],
       ['POST', `/runs/v1/${run}/finish`, {}, ['bridge']],
@@ -139,31 +147,31 @@ describe('tokens [T2.3] [T2.6]', () => {
     ];
     for (const [method, path, body, allowed] of cases) {
       const open: string[] = [];
-      for (const [name, ask] of Object.entries(who))
-        if ((await reasonOf(ask(method, path, body))) !== 'Forbidden') open.push(name);
+      for (const [name, ask] of Object.entries(callers))
+        if ((await getReason(ask(method, path, body))) !== 'Forbidden') open.push(name);
       expect([method, path, open]).toEqual([method, path, allowed]);
     }
   });
 
   it('a pool token grants access only to workspaces that use the pool', async () => {
     const pin = { executionMode: 'agent', agentPool: 'north', type: 'plan_only' } as const;
-    const pooled = await makeRun(server, randomUUID(), { ...INPUTS, pin });
+    const pooled = await seedRun(server, randomUUID(), { ...INPUTS, pin });
     const asked = { executionMode: 'agent', hostId: 'h' };
     const path = `/ops/v1/${pooled}-plan-1/prepare`;
-    expect(await reasonOf(server.as({ purpose: 'pool', id: 'south' })('POST', path, asked))).toBe(
+    expect(await getReason(server.as({ purpose: 'pool', id: 'south' })('POST', path, asked))).toBe(
       'Forbidden',
     );
-    expect(await reasonOf(server.worker('POST', path, asked))).toBe('Forbidden');
-    expect(await reasonOf(server.as({ purpose: 'pool', id: 'north' })('POST', path, asked))).toBe('done');
-    expect(await reasonOf(server.worker('POST', path, { ...asked, executionMode: 'local' }))).toBe(
+    expect(await getReason(server.worker('POST', path, asked))).toBe('Forbidden');
+    expect(await getReason(server.as({ purpose: 'pool', id: 'north' })('POST', path, asked))).toBe('done');
+    expect(await getReason(server.worker('POST', path, { ...asked, executionMode: 'local' }))).toBe(
       'Forbidden',
     );
   });
 
   it('the token returned by prepare is valid only for that operation', async () => {
     const { token, operation } = await preparePlan(server, run);
-    expect(await reasonOf(server.withToken(token)('GET', `/ops/v1/${operation.id}`))).toBe('done');
-    expect(await reasonOf(server.withToken(token)('GET', `/ops/v1/${run}-plan-2`))).toBe('Forbidden');
+    expect(await getReason(server.withToken(token)('GET', `/ops/v1/${operation.id}`))).toBe('done');
+    expect(await getReason(server.withToken(token)('GET', `/ops/v1/${run}-plan-2`))).toBe('Forbidden');
   });
 });
 
@@ -171,12 +179,12 @@ describe('a run', () => {
   it('has no operations until it is pinned, and the first pin wins [T2.6] [T5.1]', async () => {
     const unknown = randomUUID();
     const asked = { executionMode: 'local', hostId: 'h' };
-    expect(await reasonOf(server.worker('POST', `/ops/v1/${unknown}-plan-1/prepare`, asked))).toBe(
+    expect(await getReason(server.worker('POST', `/ops/v1/${unknown}-plan-1/prepare`, asked))).toBe(
       'UnknownOperation',
     );
-    expect(await reasonOf(server.worker('GET', `/ops/v1/${run}-plan-0`))).toBe('UnknownOperation');
-    const pin = await good(server.worker('GET', `/runs/v1/${run}/pin`));
-    const changed = await good(server.bridge('PUT', `/runs/v1/${run}/pin`, { ...pin, isDestroy: true }));
+    expect(await getReason(server.worker('GET', `/ops/v1/${run}-plan-0`))).toBe('UnknownOperation');
+    const pin = await expectOk(server.worker('GET', `/runs/v1/${run}/pin`));
+    const changed = await expectOk(server.bridge('PUT', `/runs/v1/${run}/pin`, { ...pin, isDestroy: true }));
     expect(changed).toEqual(pin);
     const bad = await server.bridge('PUT', `/runs/v1/${run}/pin`, { ...pin, type: 'apply', targets: 'x' });
     expect(bad.status).toBe(400);
@@ -185,7 +193,7 @@ describe('a run', () => {
 
   it('is planned only from its pin, its fetched inputs and the state at that time [T5.1]', async () => {
     const pin = { targets: ['a.b'], replace: ['c.d'], isDestroy: true, workdir: 'env', planTimeoutMs: 5000 };
-    const other = await makeRun(server, workspace, { ...INPUTS, pin });
+    const other = await seedRun(server, workspace, { ...INPUTS, pin });
     const { operation, record } = await preparePlan(server, other);
     expect(operation).toEqual({
       id: `${other}-plan-1`,
@@ -203,33 +211,35 @@ describe('a run', () => {
     expect(record.state).toBe('prepared');
     // Uploading different inputs later changes nothing.
     const late = server.worker('PUT', `/runs/v1/${other}/artefact/archive`, Buffer.from('other'));
-    expect(await reasonOf(late)).toBe('OtherDigest');
+    expect(await getReason(late)).toBe('OtherDigest');
     const snapshot = { archive: digestOf('x'), variables: digestOf('[]') };
-    expect(await good(server.worker('POST', `/runs/v1/${other}/snapshot`, snapshot))).toMatchObject({
+    expect(await expectOk(server.worker('POST', `/runs/v1/${other}/snapshot`, snapshot))).toMatchObject({
       archive: digestOf('archive'),
     });
   });
 
   it('has no operations without a snapshot, and a snapshot requires its artifacts [T5.1]', async () => {
-    const pin = { ...(await good(server.worker('GET', `/runs/v1/${run}/pin`))), run: randomUUID() };
-    await good(server.bridge('PUT', `/runs/v1/${pin.run}/pin`, pin));
+    const pin = { ...(await expectOk(server.worker('GET', `/runs/v1/${run}/pin`))), run: randomUUID() };
+    await expectOk(server.bridge('PUT', `/runs/v1/${pin.run}/pin`, pin));
     const asked = { executionMode: 'local', hostId: 'h' };
-    expect(await reasonOf(server.worker('POST', `/ops/v1/${pin.run}-plan-1/prepare`, asked))).toBe(
+    expect(await getReason(server.worker('POST', `/ops/v1/${pin.run}-plan-1/prepare`, asked))).toBe(
       'UnknownOperation',
     );
     const snapshot = { archive: digestOf('archive'), variables: digestOf('[]') };
-    expect(await reasonOf(server.worker('POST', `/runs/v1/${pin.run}/snapshot`, snapshot))).toBe('NotStored');
+    expect(await getReason(server.worker('POST', `/runs/v1/${pin.run}/snapshot`, snapshot))).toBe(
+      'NotStored',
+    );
   });
 
   it('applies its own plan only after a permit, and only with the engine that created the plan [T6.3] [T6.5] [T8.2]', async () => {
-    await bringPlan(server, run, PLAN);
-    const { planDigest } = await good(server.worker('GET', `/runs/v1/${run}/plan`));
+    await uploadPlan(server, run, PLAN);
+    const { planDigest } = await expectOk(server.worker('GET', `/runs/v1/${run}/plan`));
     expect(planDigest).toMatch(/^[0-9a-f]{64}$/);
-    await expect(prepare(server, `${run}-apply`)).rejects.toThrow('NoPermit');
+    await expect(prepareTestOperation(server, `${run}-apply`)).rejects.toThrow('NoPermit');
     const forged = { planDigest: 'f'.repeat(64), answers: [] };
-    expect(await reasonOf(server.worker('PUT', `/runs/v1/${run}/permit`, forged))).toBe('Forbidden');
-    await good(server.bridge('PUT', `/runs/v1/${run}/permit`, { planDigest, answers: ['first'] }));
-    expect(await good(server.bridge('PUT', `/runs/v1/${run}/permit`, forged))).toMatchObject({
+    expect(await getReason(server.worker('PUT', `/runs/v1/${run}/permit`, forged))).toBe('Forbidden');
+    await expectOk(server.bridge('PUT', `/runs/v1/${run}/permit`, { planDigest, answers: ['first'] }));
+    expect(await expectOk(server.bridge('PUT', `/runs/v1/${run}/permit`, forged))).toMatchObject({
       answers: ['first'],
     });
     const { operation } = await prepareApply(server, run);
@@ -239,8 +249,12 @@ describe('a run', () => {
       engine: { digest: ENGINE.digest },
     });
     const begin = (engine = ENGINE) =>
-      reasonOf(
-        ofOperation(operation.id)('POST', `/ops/v1/${operation.id}/begin`, beginOf(operation, engine)),
+      getReason(
+        asOperation(operation.id)(
+          'POST',
+          `/ops/v1/${operation.id}/begin`,
+          buildBeginRequest(operation, engine),
+        ),
       );
     expect(await begin({ ...ENGINE, digest: 'f'.repeat(64) })).toBe('NoPermit');
     expect(await begin()).toBe('done');
@@ -248,18 +262,22 @@ describe('a run', () => {
   });
 
   it('cannot begin with a permit for another plan [T6.5]', async () => {
-    await bringPlan(server, run, PLAN);
+    await uploadPlan(server, run, PLAN);
     const { operation } = await prepareApply(server, run, { permitted: 'f'.repeat(64) });
-    const begin = ofOperation(operation.id)('POST', `/ops/v1/${operation.id}/begin`, beginOf(operation));
-    expect(await reasonOf(begin)).toBe('NoPermit');
+    const begin = asOperation(operation.id)(
+      'POST',
+      `/ops/v1/${operation.id}/begin`,
+      buildBeginRequest(operation),
+    );
+    expect(await getReason(begin)).toBe('NoPermit');
   });
 
   it('that only plans has no slot and no apply [T3.2]', async () => {
-    const plain = await makeRun(server, workspace, { ...INPUTS, pin: { type: 'plan_only' } });
-    expect(await reasonOf(server.worker('POST', `/runs/v1/${plain}/slot`, { turn: 1 }))).toBe('BadRequest');
-    await bringPlan(server, plain, PLAN);
+    const plain = await seedRun(server, workspace, { ...INPUTS, pin: { type: 'plan_only' } });
+    expect(await getReason(server.worker('POST', `/runs/v1/${plain}/slot`, { turn: 1 }))).toBe('BadRequest');
+    await uploadPlan(server, plain, PLAN);
     const asked = { executionMode: 'local', hostId: 'host-1' };
-    expect(await reasonOf(server.worker('POST', `/ops/v1/${plain}-apply/prepare`, asked))).toBe(
+    expect(await getReason(server.worker('POST', `/ops/v1/${plain}-apply/prepare`, asked))).toBe(
       'UnknownOperation',
     );
   });
@@ -267,11 +285,13 @@ describe('a run', () => {
   it('uses the provider lock file of the last apply [T5.1]', async () => {
     const lock = Buffer.from('provider "x" {}');
     const artefacts = new Map([...PLAN.artefacts, ['planLockFile', lock]]);
-    await bringPlan(server, run, { ...PLAN, artefacts });
+    await uploadPlan(server, run, { ...PLAN, artefacts });
     const { operation } = await prepareApply(server, run);
-    await good(ofOperation(operation.id)('POST', `/ops/v1/${operation.id}/begin`, beginOf(operation)));
+    await expectOk(
+      asOperation(operation.id)('POST', `/ops/v1/${operation.id}/begin`, buildBeginRequest(operation)),
+    );
     await endApply(operation.id);
-    const next = await makeRun(server, workspace, INPUTS);
+    const next = await seedRun(server, workspace, INPUTS);
     const { inputs } = (await preparePlan(server, next)).operation;
     expect(inputs.lockFile).toBe(digestOf(lock));
     expect((await server.worker('GET', `/runs/v1/${next}/artefact/lockFile`)).bytes.equals(lock)).toBe(true);
@@ -284,29 +304,29 @@ describe('an operation', () => {
     expect(await preparePlan(server, run)).toEqual(first);
     const second = `${run}-plan-2`;
     const asked = { executionMode: 'local', hostId: 'host-1' };
-    expect(await reasonOf(server.worker('POST', `/ops/v1/${second}/prepare`, asked))).toBe('Begun');
+    expect(await getReason(server.worker('POST', `/ops/v1/${second}/prepare`, asked))).toBe('Begun');
     const { id } = first.operation;
-    const ask = ofOperation(id);
-    await good(ask('POST', `/ops/v1/${id}/begin`, beginOf(first.operation)));
+    const ask = asOperation(id);
+    await expectOk(ask('POST', `/ops/v1/${id}/begin`, buildBeginRequest(first.operation)));
     const plan = Buffer.from('plan');
-    await good(ask('PUT', `/ops/v1/${id}/artefact/planFile`, plan));
+    await expectOk(ask('PUT', `/ops/v1/${id}/artefact/planFile`, plan));
     const proof = { kind: 'noProcess', bootId: 'b' };
-    await good(server.worker('POST', `/ops/v1/${id}/revoke`, { kind: 'lost', proof }));
-    await prepare(server, second);
-    expect(await reasonOf(server.worker('GET', `/runs/v1/${run}/artefact/planFile`))).toBe('NotStored');
+    await expectOk(server.worker('POST', `/ops/v1/${id}/revoke`, { kind: 'lost', proof }));
+    await prepareTestOperation(server, second);
+    expect(await getReason(server.worker('GET', `/runs/v1/${run}/artefact/planFile`))).toBe('NotStored');
     // A runner that was declared lost can no longer write plan artifacts.
-    expect(await reasonOf(ask('PUT', `/ops/v1/${id}/artefact/planFile`, plan))).toBe('Ended');
+    expect(await getReason(ask('PUT', `/ops/v1/${id}/artefact/planFile`, plan))).toBe('Ended');
   });
 
   it('writes only plan artifacts, each once, with a matching digest and within its size limit [T1.6] [T6.2]', async () => {
     const { operation } = await preparePlan(server, run);
     const { id } = operation;
-    const ask = ofOperation(id);
+    const ask = asOperation(id);
     const put = (name: string, bytes: Buffer, headers = {}) =>
-      reasonOf(ask('PUT', `/ops/v1/${id}/artefact/${name}`, bytes, headers));
+      getReason(ask('PUT', `/ops/v1/${id}/artefact/${name}`, bytes, headers));
     const file = Buffer.from('plan');
     expect(await put('planFile', file)).toBe('Ended');
-    await good(ask('POST', `/ops/v1/${id}/begin`, beginOf(operation)));
+    await expectOk(ask('POST', `/ops/v1/${id}/begin`, buildBeginRequest(operation)));
     expect(await put('planFile', file)).toBe('done');
     expect(await put('planFile', file)).toBe('done');
     expect(await put('planFile', Buffer.from('other'))).toBe('OtherDigest');
@@ -315,7 +335,7 @@ describe('an operation', () => {
     expect(await put('planJson', file, { [DIGEST_HEADER]: 'none' })).toBe('BadRequest');
     expect(await put('planLockFile', Buffer.alloc(MAX_LOCK_FILE_BYTES + 1))).toBe('TooLarge');
     const large = Buffer.alloc(MAX_VARIABLES_BYTES + 1);
-    expect(await reasonOf(server.worker('PUT', `/runs/v1/${run}/artefact/variables`, large))).toBe(
+    expect(await getReason(server.worker('PUT', `/runs/v1/${run}/artefact/variables`, large))).toBe(
       'TooLarge',
     );
     const read = await ask('GET', `/ops/v1/${id}/artefact/planFile`);
@@ -325,43 +345,43 @@ describe('an operation', () => {
 
   it('accepts only valid request bodies within the size limits [T1.6]', async () => {
     const { id } = (await preparePlan(server, run)).operation;
-    const ask = ofOperation(id);
-    const said = (body: unknown) => reasonOf(ask('POST', `/ops/v1/${id}/sync`, body));
+    const ask = asOperation(id);
+    const postSync = (body: unknown) => getReason(ask('POST', `/ops/v1/${id}/sync`, body));
     // The largest body that a runner may send: each byte takes six bytes in JSON.
     const text = '\u0001'.repeat(MAX_SYNC_BYTES);
-    expect(await said(sync({ log: { out: { offset: 0, text } } }))).toBe('done');
+    expect(await postSync(sync({ log: { out: { offset: 0, text } } }))).toBe('done');
     expect(
       (await server.worker('GET', `/ops/v1/${id}/log/out?offset=${MAX_SYNC_BYTES - 3}`)).bytes,
     ).toHaveLength(3);
-    expect(await said(sync({ step: 'dancing' }))).toBe('BadRequest');
-    expect(await said('no json')).toBe('BadRequest');
-    const result = { ...planned({ operation: id }), diagnostics: ['x'.repeat(MAX_RESULT_BYTES)] };
-    expect(await reasonOf(ask('PUT', `/ops/v1/${id}/result`, result))).toBe('TooLarge');
-    const foreign = planned({ operation: `${run}-plan-2` });
-    expect(await reasonOf(ask('PUT', `/ops/v1/${id}/result`, foreign))).toBe('BadRequest');
+    expect(await postSync(sync({ step: 'dancing' }))).toBe('BadRequest');
+    expect(await postSync('no json')).toBe('BadRequest');
+    const result = { ...buildPlanResult({ operation: id }), diagnostics: ['x'.repeat(MAX_RESULT_BYTES)] };
+    expect(await getReason(ask('PUT', `/ops/v1/${id}/result`, result))).toBe('TooLarge');
+    const foreign = buildPlanResult({ operation: `${run}-plan-2` });
+    expect(await getReason(ask('PUT', `/ops/v1/${id}/result`, foreign))).toBe('BadRequest');
   });
 
   it('can be long-polled, and responds on a change or when the wait expires [T7.3]', async () => {
     const { id } = (await preparePlan(server, run)).operation;
     const view = async (query = ''): Promise<OperationView> =>
-      (await good(server.worker('GET', `/ops/v1/${id}${query}`))) as unknown as OperationView;
+      (await expectOk(server.worker('GET', `/ops/v1/${id}${query}`))) as unknown as OperationView;
     const { revision } = await view();
     const waited = view(`?after=${revision}&wait=30`);
-    await good(ofOperation(id)('POST', `/ops/v1/${id}/sync`, sync()));
+    await expectOk(asOperation(id)('POST', `/ops/v1/${id}/sync`, sync()));
     expect(await waited).toMatchObject({ step: 'planning', revision: revision + 1 });
     const began = Date.now();
     expect(await view(`?after=${revision + 1}&wait=1`)).toMatchObject({ revision: revision + 1 });
     expect(Date.now() - began).toBeGreaterThanOrEqual(900);
-    expect(await reasonOf(server.worker('GET', `/ops/v1/${id}?wait=3600`))).toBe('BadRequest');
+    expect(await getReason(server.worker('GET', `/ops/v1/${id}?wait=3600`))).toBe('BadRequest');
   });
 });
 
 describe('the slot of a run', () => {
   it('cannot be released by the run or by a user while the apply is in progress [T3.4]', async () => {
-    const { id, turn } = await startedApply();
-    expect(await reasonOf(release(run, turn))).toBe('Begun');
-    expect(await reasonOf(release(run, turn, { to: { kind: 'free' } }))).toBe('Begun');
-    expect(await reasonOf(free(turn))).toBe('Begun');
+    const { id, turn } = await startApply();
+    expect(await getReason(release(run, turn))).toBe('Begun');
+    expect(await getReason(release(run, turn, { to: { kind: 'free' } }))).toBe('Begun');
+    expect(await getReason(free(turn))).toBe('Begun');
     await endApply(id);
     expect(await heldAfter(release(run, turn))).toBe('nobody');
     // Releasing is idempotent.
@@ -374,29 +394,32 @@ describe('the slot of a run', () => {
   ] as [string, Partial<OperationResult>][])(
     'is held for recovery if the engine %s, regardless of the release request [T8.8]',
     async (_, result) => {
-      const { id, turn } = await startedApply();
+      const { id, turn } = await startApply();
       await endApply(id, result);
       expect(await heldAfter(release(run, turn, { to: { kind: 'free' } }))).toBe('recovery');
     },
   );
 
   it('is held for recovery if the runner is lost, until a user frees it [T8.8] [T3.4]', async () => {
-    const { id, turn } = await startedApply();
-    await good(server.worker('POST', `/ops/v1/${id}/revoke`, LOST));
+    const { id, turn } = await startApply();
+    await expectOk(server.worker('POST', `/ops/v1/${id}/revoke`, LOST));
     expect(await heldAfter(free(turn))).toBe('recovery');
     expect(await heldAfter(free(turn))).toBe('nobody');
   });
 
   it('returns to recovery after a failed reconcile run, and is freed after a successful one [T8.8]', async () => {
-    const { id, turn } = await startedApply();
-    await good(server.worker('POST', `/ops/v1/${id}/revoke`, LOST));
-    await good(release(run, turn));
+    const { id, turn } = await startApply();
+    await expectOk(server.worker('POST', `/ops/v1/${id}/revoke`, LOST));
+    await expectOk(release(run, turn));
     const reconcile = { ...INPUTS, pin: { isReconcile: true } };
-    const failed = await makeRun(server, workspace, reconcile);
+    const failed = await seedRun(server, workspace, reconcile);
     expect(await heldAfter(release(failed, turn + 1))).toBe('recovery');
-    const found = await makeRun(server, workspace, reconcile);
-    const nothing = planned().plan!;
-    await bringPlan(server, found, { ...PLAN, result: planned({ plan: { ...nothing, hasChanges: false } }) });
+    const found = await seedRun(server, workspace, reconcile);
+    const nothing = buildPlanResult().plan!;
+    await uploadPlan(server, found, {
+      ...PLAN,
+      result: buildPlanResult({ plan: { ...nothing, hasChanges: false } }),
+    });
     expect(await heldAfter(release(found, turn + 2))).toBe('nobody');
   });
 });
@@ -404,7 +427,7 @@ describe('the slot of a run', () => {
 describe('a plan', () => {
   it('is retried only after it is lost, and at most twice [T7.4]', async () => {
     const ask = (n: number) =>
-      reasonOf(
+      getReason(
         server.worker('POST', `/ops/v1/${run}-plan-${n}/prepare`, {
           executionMode: 'local',
           hostId: 'host-1',
@@ -414,20 +437,20 @@ describe('a plan', () => {
     expect(await ask(1)).toBe('done');
     for (const n of [1, 2, 3]) {
       const id = `${run}-plan-${n}`;
-      const { operation } = await prepare(server, id);
-      await good(ofOperation(id)('POST', `/ops/v1/${id}/begin`, beginOf(operation)));
-      await good(server.worker('POST', `/ops/v1/${id}/revoke`, LOST));
+      const { operation } = await prepareTestOperation(server, id);
+      await expectOk(asOperation(id)('POST', `/ops/v1/${id}/begin`, buildBeginRequest(operation)));
+      await expectOk(server.worker('POST', `/ops/v1/${id}/revoke`, LOST));
       expect(await ask(n + 2)).toBe('Ended');
       expect(await ask(n + 1)).toBe(n === 3 ? 'Ended' : 'done');
     }
   });
 
   it('is not retried after it has ended, and a finished run gets no new operations [T7.4] [T7.1]', async () => {
-    await bringPlan(server, run, PLAN);
+    await uploadPlan(server, run, PLAN);
     const asked = { executionMode: 'local', hostId: 'host-1' };
-    expect(await reasonOf(server.worker('POST', `/ops/v1/${run}-plan-2/prepare`, asked))).toBe('Ended');
-    await good(server.bridge('POST', `/runs/v1/${run}/finish`, {}));
-    expect(await reasonOf(server.worker('POST', `/ops/v1/${run}-apply/prepare`, asked))).toBe('Ended');
+    expect(await getReason(server.worker('POST', `/ops/v1/${run}-plan-2/prepare`, asked))).toBe('Ended');
+    await expectOk(server.bridge('POST', `/runs/v1/${run}/finish`, {}));
+    expect(await getReason(server.worker('POST', `/ops/v1/${run}-apply/prepare`, asked))).toBe('Ended');
   });
 });
 
@@ -442,8 +465,12 @@ describe('outputs of another workspace', () => {
     const source = async function* (): AsyncIterable<Uint8Array> {
       yield await Promise.resolve(bytes);
     };
-    await slots.lock(of, { id: 'lock', info: '{}', user: 'u', mayMend: false });
-    await versions.addByPerson(of, { lock: 'lock', user: 'u' }, await keepState(contents, of, source()));
+    await slots.lock(of, { id: 'lock', info: '{}', user: 'u', mayRepair: false });
+    await versions.addByUser(
+      of,
+      { lock: 'lock', user: 'u' },
+      await storeCompleteState(contents, of, source()),
+    );
   }
 
   it('are returned byte for byte if the pin allows it, without the rest of the state [T9.4]', async () => {
@@ -458,13 +485,13 @@ describe('outputs of another workspace', () => {
     });
     const remoteData = [named('net', source), named('bare', bare), named('none', none), named('closed')];
     const specs = { workspace: {}, run: {}, remoteData } as never;
-    const reader = await makeRun(server, workspace, { ...INPUTS, pin: { specs } });
+    const reader = await seedRun(server, workspace, { ...INPUTS, pin: { specs } });
     const read = (name: string) => server.worker('GET', `/runs/v1/${reader}/remote/${name}`);
     expect((await read('net')).bytes.toString()).toBe(outputs);
     expect((await read('bare')).bytes.toString()).toBe('{}');
-    expect(await reasonOf(read('none'))).toBe('NotStored');
-    expect(await reasonOf(read('closed'))).toBe('Forbidden');
-    expect(await reasonOf(read('other'))).toBe('Forbidden');
-    expect(await reasonOf(server.bridge('GET', `/runs/v1/${reader}/remote/net`))).toBe('Forbidden');
+    expect(await getReason(read('none'))).toBe('NotStored');
+    expect(await getReason(read('closed'))).toBe('Forbidden');
+    expect(await getReason(read('other'))).toBe('Forbidden');
+    expect(await getReason(server.bridge('GET', `/runs/v1/${reader}/remote/net`))).toBe('Forbidden');
   });
 });

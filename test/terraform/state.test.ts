@@ -9,17 +9,22 @@ import { reviewCaller } from '../../kube/caller.js';
 import type { KubeClient } from '../../kube/client.js';
 import { loadKubeConfig } from '../../kube/config.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
-import { reviewPersonBy } from '../../components/terraform/server/auth/callers.js';
+import { createUserReviewer } from '../../components/terraform/server/auth/callers.js';
 import { unique } from '../support/stack.js';
 import { servers } from '../support/servers.js';
-import { good, startOwnServer, type Ask, type OwnServer } from './support/own-server.js';
-import { terraformHere } from './support/rig.js';
-import { makeRun, takeSlot } from './support/runs.js';
+import {
+  expectOk,
+  startTestStateServer,
+  type SendServerRequest,
+  type TestStateServer,
+} from './support/own-server.js';
+import { findLocalTerraform } from './support/rig.js';
+import { seedRun, takeSlot } from './support/runs.js';
 
 const RBAC = 'rbac.authorization.k8s.io';
 let folder: string;
 let kube: KubeClient;
-let server: OwnServer;
+let server: TestStateServer;
 let namespace: string;
 /** Tokens of three users: `operator` has all permissions, `planner` cannot unlock, and `stranger` has none. */
 let operator: string;
@@ -34,12 +39,12 @@ beforeAll(async () => {
   await kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
   const state = { apiGroups: ['iac.drover.dev'], resources: ['workspaces/state'], verbs: ['get', 'update'] };
   const unlock = { apiGroups: ['iac.drover.dev'], resources: ['workspaces'], verbs: ['unlock'] };
-  operator = await tokenOf('operator', [state, unlock]);
-  planner = await tokenOf('planner', [state]);
-  stranger = await tokenOf('stranger', []);
-  server = await startOwnServer({
+  operator = await createAccountToken('operator', [state, unlock]);
+  planner = await createAccountToken('planner', [state]);
+  stranger = await createAccountToken('stranger', []);
+  server = await startTestStateServer({
     folder,
-    reviewPerson: reviewPersonBy((token, options) => reviewCaller(kube, token, options)),
+    reviewPerson: createUserReviewer((token, options) => reviewCaller(kube, token, options)),
   });
 });
 afterAll(async () => {
@@ -48,11 +53,15 @@ afterAll(async () => {
 });
 beforeEach(async () => {
   workspace = randomUUID();
-  await good(server.bridge('PUT', `/state/v1/${workspace}/workspace`, { namespace, name: 'network' }));
+  await expectOk(server.bridge('PUT', `/state/v1/${workspace}/workspace`, { namespace, name: 'network' }));
 });
 
 /** Creates a service account with permissions on the workspace `network`, and returns a token for it. */
-async function tokenOf(name: string, rules: object[], audience = 'drover-server'): Promise<string> {
+async function createAccountToken(
+  name: string,
+  rules: object[],
+  audience = 'drover-server',
+): Promise<string> {
   const metadata = { name, namespace };
   await kube.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata });
   await kube.create({
@@ -85,8 +94,8 @@ async function freshToken(account: string, audience?: string): Promise<string> {
 }
 
 /** Initializes the engine in a new directory, with the workspace as its backend. */
-async function engineHere(text: string, token = operator) {
-  const { path } = await terraformHere();
+async function initEngine(text: string, token = operator) {
+  const { path } = await findLocalTerraform();
   const work = await mkdtemp(join(folder, 'work-'));
   const address = `${server.url}/state/v1/${workspace}`;
   await writeFile(
@@ -117,7 +126,7 @@ async function engineHere(text: string, token = operator) {
 const DATA = (name: string, input: string): string =>
   `resource "terraform_data" "${name}" {\n  input = ${input}\n}\n`;
 
-const person = (token = operator): Ask => {
+const asUser = (token = operator): SendServerRequest => {
   const ask = server.withToken(token);
   return (method, path, body, headers) => ask(method, `/state/v1/${workspace}${path}`, body, headers);
 };
@@ -150,7 +159,7 @@ async function post(
 
 describe("a user's own engine [T9.2]", () => {
   it('plans, applies, edits and destroys against the server, which stores each state as a version', async () => {
-    const { run } = await engineHere(DATA('big', '9007199254740993') + DATA('b', '1'));
+    const { run } = await initEngine(DATA('big', '9007199254740993') + DATA('b', '1'));
     expect(await run('apply', '-auto-approve', '-no-color')).toMatchObject({
       code: 0,
       out: expect.stringContaining('2 added'),
@@ -158,9 +167,9 @@ describe("a user's own engine [T9.2]", () => {
     expect(await run('plan', '-detailed-exitcode')).toMatchObject({ code: 0 });
     expect((await run('state', 'rm', 'terraform_data.b')).code).toBe(0);
     expect((await run('state', 'list')).out.trim()).toBe('terraform_data.big');
-    const { bytes } = await person()('GET', '');
+    const { bytes } = await asUser()('GET', '');
     expect(bytes.toString('utf8')).toContain('9007199254740993');
-    const { versions } = (await good(person()('GET', '/versions'))) as {
+    const { versions } = (await expectOk(asUser()('GET', '/versions'))) as {
       versions: { kind: string; serial: number; resourceCount: number; by: { user: string } }[];
     };
     expect(versions.every(({ kind }) => kind === 'final')).toBe(true);
@@ -173,13 +182,13 @@ describe("a user's own engine [T9.2]", () => {
   });
 
   it("fails on a held lock and reports the holder, and force-unlock releases a user's lock but never a run's", async () => {
-    const { run } = await engineHere(DATA('a', '1'));
-    await good(person()('LOCK', '', { ID: 'mine', Who: 'me', Operation: 'thinking' }));
+    const { run } = await initEngine(DATA('a', '1'));
+    await expectOk(asUser()('LOCK', '', { ID: 'mine', Who: 'me', Operation: 'thinking' }));
     const waited = await run('plan', '-no-color');
     expect(waited.code).toBe(1);
     // The engine prints only the lock ID. The server's response has the other details.
     expect(waited.out).toContain('ID=mine');
-    expect((await person()('LOCK', '', { ID: 'other' })).body).toMatchObject({
+    expect((await asUser()('LOCK', '', { ID: 'other' })).body).toMatchObject({
       ID: 'mine',
       Operation: 'thinking',
       Who: `system:serviceaccount:${namespace}:operator`,
@@ -187,7 +196,7 @@ describe("a user's own engine [T9.2]", () => {
     expect((await run('force-unlock', '-force', 'mine')).code).toBe(0);
     expect((await run('apply', '-auto-approve')).code).toBe(0);
 
-    const holder = await makeRun(server, workspace, {
+    const holder = await seedRun(server, workspace, {
       archive: Buffer.from('a'),
       variables: Buffer.from('[]'),
       pin: { namespace, workspaceName: 'network' },
@@ -200,7 +209,7 @@ describe("a user's own engine [T9.2]", () => {
   });
 
   it('saves its state to a file when the server rejects it, and pushes it later', async () => {
-    const { run, work } = await engineHere(DATA('a', '1'));
+    const { run, work } = await initEngine(DATA('a', '1'));
     await run('apply', '-auto-approve');
     await writeFile(join(work, 'main.tf'), DATA('a', '2'));
     // The lock is removed during the apply.
@@ -209,16 +218,16 @@ describe("a user's own engine [T9.2]", () => {
       'resource "terraform_data" "slow" {\n  provisioner "local-exec" {\n    command = "touch started; sleep 3"\n  }\n}\n',
     );
     const applying = run('apply', '-auto-approve', '-no-color');
-    for (let n = 0; n < 600 && !(await there(join(work, 'started'))); n += 1) await tick();
-    await good(person()('UNLOCK', ''));
+    for (let n = 0; n < 600 && !(await fileExists(join(work, 'started'))); n += 1) await tick();
+    await expectOk(asUser()('UNLOCK', ''));
     expect((await applying).code).toBe(1);
-    expect(await there(join(work, 'errored.tfstate'))).toBe(true);
+    expect(await fileExists(join(work, 'errored.tfstate'))).toBe(true);
     expect((await run('state', 'push', 'errored.tfstate')).code).toBe(0);
     expect((await run('state', 'list')).out).toContain('terraform_data.slow');
   });
 });
 
-const there = (path: string): Promise<boolean> =>
+const fileExists = (path: string): Promise<boolean> =>
   readFile(path).then(
     () => true,
     () => false,
@@ -227,7 +236,7 @@ const tick = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 2
 
 describe('authorization [T2.1] [T9.2]', () => {
   it('rejects a token for another audience, or from a user without permission', async () => {
-    const asked = async (token: string): Promise<number> => (await person(token)('GET', '')).status;
+    const asked = async (token: string): Promise<number> => (await asUser(token)('GET', '')).status;
     expect(await asked(await freshToken('operator'))).toBe(401);
     expect(await asked(await freshToken('operator', 'somebody-else'))).toBe(401);
     expect(await asked('no.token.at-all')).toBe(401);
@@ -237,7 +246,7 @@ describe('authorization [T2.1] [T9.2]', () => {
 
   it('a permission on one workspace grants nothing on another, whichever UID is requested', async () => {
     const foreign = randomUUID();
-    await good(server.bridge('PUT', `/state/v1/${foreign}/workspace`, { namespace, name: 'database' }));
+    await expectOk(server.bridge('PUT', `/state/v1/${foreign}/workspace`, { namespace, name: 'database' }));
     const ask = server.withToken(operator);
     expect((await ask('GET', `/state/v1/${foreign}`)).status).toBe(403);
     expect((await ask('GET', `/state/v1/${randomUUID()}`)).status).toBe(404);
@@ -247,16 +256,16 @@ describe('authorization [T2.1] [T9.2]', () => {
   });
 
   it('a state cannot be deleted, and server tokens cannot store one through this route', async () => {
-    expect((await person()('DELETE', '')).status).toBe(405);
+    expect((await asUser()('DELETE', '')).status).toBe(405);
     for (const ask of [server.bridge, server.worker])
       expect((await ask('POST', `/state/v1/${workspace}?ID=x`, {})).status).toBe(403);
   });
 
   it('forcing a lock, or locking during a recovery to repair the state, requires the unlock verb', async () => {
-    await good(person()('LOCK', '', { ID: 'mine' }));
-    expect((await person(planner)('UNLOCK', '')).status).toBe(403);
-    expect((await person(planner)('UNLOCK', '', { ID: 'other' })).status).toBe(409);
-    await good(person()('UNLOCK', ''));
+    await expectOk(asUser()('LOCK', '', { ID: 'mine' }));
+    expect((await asUser(planner)('UNLOCK', '')).status).toBe(403);
+    expect((await asUser(planner)('UNLOCK', '', { ID: 'other' })).status).toBe(409);
+    await expectOk(asUser()('UNLOCK', ''));
     const { slots } = server.store;
     const run = randomUUID();
     const { turn } = await slots.slot(workspace);
@@ -264,21 +273,21 @@ describe('authorization [T2.1] [T9.2]', () => {
     await slots.release(workspace, {
       run,
       turn: turn + 1,
-      judge: () => ({ kind: 'recovery', reason: 'RunnerLost' }),
+      decide: () => ({ kind: 'recovery', reason: 'RunnerLost' }),
     });
-    expect((await person(planner)('LOCK', '', { ID: 'p' })).body).toMatchObject({
+    expect((await asUser(planner)('LOCK', '', { ID: 'p' })).body).toMatchObject({
       Operation: 'recovery',
       Info: 'RunnerLost',
     });
-    await good(person()('LOCK', '', { ID: 'o' }));
+    await expectOk(asUser()('LOCK', '', { ID: 'o' }));
     expect((await post(stateText(1), 'o')).status).toBe(200);
-    await good(person()('UNLOCK', '', { ID: 'o' }));
+    await expectOk(asUser()('UNLOCK', '', { ID: 'o' }));
     expect((await slots.slot(workspace)).held).toMatchObject({ kind: 'recovery', holder: run });
   });
 
   it('another user cannot use a lock by knowing its ID', async () => {
-    await good(person()('LOCK', '', { ID: 'mine' }));
-    const other = person(planner);
+    await expectOk(asUser()('LOCK', '', { ID: 'mine' }));
+    const other = asUser(planner);
     expect((await other('LOCK', '', { ID: 'mine' })).status).toBe(423);
     expect((await post(stateText(1), 'mine', planner)).body).toMatchObject({
       error: { reason: 'NotHolder' },
@@ -288,8 +297,8 @@ describe('authorization [T2.1] [T9.2]', () => {
 
   it('a locked workspace denies state locks and reports the reason [T3.2]', async () => {
     const facts = { namespace, name: 'network', locked: { reason: 'maintenance window' } };
-    await good(server.bridge('PUT', `/state/v1/${workspace}/workspace`, facts));
-    const { status, body } = await person()('LOCK', '', { ID: 'mine' });
+    await expectOk(server.bridge('PUT', `/state/v1/${workspace}/workspace`, facts));
+    const { status, body } = await asUser()('LOCK', '', { ID: 'mine' });
     expect(status).toBe(423);
     expect(body).toMatchObject({ Info: 'maintenance window' });
   });
@@ -297,7 +306,7 @@ describe('authorization [T2.1] [T9.2]', () => {
 
 describe('storing a state [T9.2] [T8.5]', () => {
   beforeEach(async () => {
-    await good(person()('LOCK', '', { ID: 'mine' }));
+    await expectOk(asUser()('LOCK', '', { ID: 'mine' }));
   });
 
   it('requires a complete state, a matching digest, the lock, and a higher serial or identical bytes', async () => {
@@ -314,7 +323,7 @@ describe('storing a state [T9.2] [T8.5]', () => {
     expect(await refused('')).toEqual([409, 'StateRefused']);
     expect(await refused(stateText(2).slice(0, -1))).toEqual([409, 'StateRefused']);
     expect(await refused('{"version": 5}')).toEqual([409, 'StateRefused']);
-    const wrong = await person()('POST', '?ID=mine', { a: 1 }, { 'content-md5': 'bm90IGl0' });
+    const wrong = await asUser()('POST', '?ID=mine', { a: 1 }, { 'content-md5': 'bm90IGl0' });
     expect(wrong.body).toMatchObject({ error: { message: expect.stringContaining('Content-MD5') } });
     expect(await server.store.versions.list(workspace)).toHaveLength(1);
   });
@@ -325,13 +334,13 @@ describe('storing a state [T9.2] [T8.5]', () => {
     await post(old, 'mine');
     await post(stateText(99), 'mine');
     const [first] = await server.store.versions.list(workspace);
-    const back = await good(person()('POST', `/rollback?version=${first!.n}&ID=mine`));
+    const back = await expectOk(asUser()('POST', `/rollback?version=${first!.n}&ID=mine`));
     expect(back).toMatchObject({ serial: 100, rollbackOf: first!.n, kind: 'final' });
-    const { bytes } = await person()('GET', '');
+    const { bytes } = await asUser()('GET', '');
     expect(bytes.toString('utf8')).toBe(old.replace('   9 ,', '   100 ,'));
-    expect((await person()('POST', `/rollback?version=${first!.n}&ID=other`)).status).toBe(409);
-    expect((await person()('POST', '/rollback?version=12345&ID=mine')).status).toBe(404);
-    const whole = await person()('GET', `/versions/${first!.n}`);
+    expect((await asUser()('POST', `/rollback?version=${first!.n}&ID=other`)).status).toBe(409);
+    expect((await asUser()('POST', '/rollback?version=12345&ID=mine')).status).toBe(404);
+    const whole = await asUser()('GET', `/versions/${first!.n}`);
     expect(whole.bytes.toString('utf8')).toBe(old);
   });
 });

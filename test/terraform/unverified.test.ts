@@ -1,7 +1,7 @@
 /** Requests with admission disabled: an unverified request counts only if the installation allows it (T1.8). */
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import type { TerraformRun } from '../../api/terraform/schema/run.js';
-import { heal, kill, mend } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
 import { openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { iacObjects, type IacObjects } from './support/iac-objects.js';
@@ -12,7 +12,7 @@ beforeAll(async () => {
   stack = await openStack('tf-unverified', { admission: 'disabled' });
   iac = iacObjects(stack.kube, stack.namespace);
 });
-afterEach(mend);
+afterEach(repairStack);
 afterAll(() => stack.close());
 
 async function start(workspace: object, metadata: object = {}, type = 'plan_and_apply'): Promise<string> {
@@ -26,7 +26,7 @@ async function start(workspace: object, metadata: object = {}, type = 'plan_and_
   await iac.create('TerraformRun', name, { workspaceRef: { name: of }, type }, metadata);
   return name;
 }
-const reaches = async (name: string, phase: string): Promise<TerraformRun | undefined> =>
+const waitForPhase = async (name: string, phase: string): Promise<TerraformRun | undefined> =>
   poll(
     () => iac.get<TerraformRun>('TerraformRun', name),
     (run) => run?.status?.phase === phase,
@@ -44,9 +44,9 @@ it('an unsealed request record does not cancel a run, before or after it starts 
   };
   const annotations = { 'iac.drover.dev/requests': JSON.stringify([record]) };
   const name = await start({}, { annotations }, 'plan_only');
-  expect((await reaches(name, 'success'))?.status?.reason).toBe('Planned');
+  expect((await waitForPhase(name, 'success'))?.status?.reason).toBe('Planned');
   const waiting = await start({});
-  await reaches(waiting, 'apply_pending');
+  await waitForPhase(waiting, 'apply_pending');
   await iac.annotate('TerraformRun', waiting, annotations);
   await iac.event(waiting, 'Unverified');
   expect((await iac.get<TerraformRun>('TerraformRun', waiting))?.status?.phase).toBe('apply_pending');
@@ -54,9 +54,9 @@ it('an unsealed request record does not cancel a run, before or after it starts 
 
 it('if unverified approvals are enabled, two approvals count as two users even if their text is identical [T1.8] [T6.4]', async () => {
   await kill('bridge');
-  await heal({ DROVER_UNVERIFIED_APPROVALS: 'true' });
+  await restartDeadComponents({ DROVER_UNVERIFIED_APPROVALS: 'true' });
   const name = await start({ approval: { quorum: 2 } });
-  const digest = (await reaches(name, 'apply_pending'))?.status?.planDigest?.slice(0, 12) ?? '';
+  const digest = (await waitForPhase(name, 'apply_pending'))?.status?.planDigest?.slice(0, 12) ?? '';
   const approve = () => iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': digest });
   await approve();
   const once = await poll(
@@ -67,6 +67,6 @@ it('if unverified approvals are enabled, two approvals count as two users even i
   // The annotation was removed, as admission would do, so the next user can set the same value.
   expect(once?.metadata.annotations).not.toHaveProperty('iac.drover.dev/approve');
   await approve();
-  const applied = await reaches(name, 'applied');
+  const applied = await waitForPhase(name, 'applied');
   expect(answersOf(applied).map(({ user }) => user)).toEqual(['(not verified)', '(not verified)']);
 });

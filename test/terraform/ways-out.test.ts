@@ -6,12 +6,12 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } 
 import { dataPaths } from '../../local/paths.js';
 import { grant } from '../support/accounts.js';
 import { drover } from '../support/drover.js';
-import { heal, mend, stop } from '../support/parts.js';
+import { restartDeadComponents, repairStack, stop } from '../support/parts.js';
 import { startRecorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { openStack, poll, unique, type Stack } from '../support/stack.js';
-import { iacObjects, refusalOf } from './support/iac-objects.js';
-import { workspacesOf, type Workspaces } from './support/workspaces.js';
+import { iacObjects, getRejectionMessage } from './support/iac-objects.js';
+import { createWorkspaceHelpers, type WorkspaceHelpers } from './support/workspaces.js';
 
 const THING = `
 variable "revision" { default = "0" }
@@ -20,19 +20,19 @@ resource "terraform_data" "thing" { input = var.revision }
 const NIGHTLY = { tags: ['nightly'] };
 
 let stack: Stack;
-let iac: Workspaces;
+let iac: WorkspaceHelpers;
 beforeAll(async () => {
   stack = await openStack('tf-ways-out');
-  iac = workspacesOf(stack);
+  iac = createWorkspaceHelpers(stack);
 });
-afterEach(mend);
+afterEach(repairStack);
 afterAll(() => stack.close());
 
 const tf = (...args: string[]) => drover('tf', ...args, '-n', stack.namespace, '--yes');
 const revision = (n: number) => ({ variables: [{ key: 'revision', value: String(n) }] });
 
 /** Starts a run whose apply blocks until `finish` is called. */
-async function heldApply() {
+async function startBlockedApply() {
   const gate = join(tmpdir(), unique('gate'));
   await writeFile(gate, '');
   const finish = () => rm(gate, { force: true });
@@ -53,7 +53,7 @@ async function removeByForce(name: string): Promise<void> {
   await iac.annotate('Workspace', name, { 'iac.drover.dev/force-delete': 'true' });
   await stop('bridge');
   await iac.delete('Workspace', name);
-  await heal({ DROVER_SILENCE: '5s' });
+  await restartDeadComponents({ DROVER_SILENCE: '5s' });
   await poll(
     () => iac.get('Workspace', name),
     (found) => found === undefined,
@@ -61,27 +61,27 @@ async function removeByForce(name: string): Promise<void> {
 }
 
 describe('a recreated workspace', () => {
-  async function createdAgain(): Promise<{ name: string; run: string }> {
+  async function recreateWorkspace(): Promise<{ name: string; run: string }> {
     const name = await iac.workspace(THING);
     expect(await iac.ended(await iac.start(name))).toMatchObject({ phase: 'applied' });
     await iac.untilWorkspace(name, ({ status }) => status?.state === 'completed');
     await iac.remove(name);
     const run = await iac.start(await iac.workspace(THING, {}, name));
-    await iac.says(name, 'FormerState');
-    await iac.waitsFor(run, 'FormerState');
+    await iac.waitForReadyReason(name, 'FormerState');
+    await iac.waitForProgressReason(run, 'FormerState');
     return { name, run };
   }
 
   it('does not duplicate resources, because its runs wait until the former state is adopted [T9.6]', async () => {
-    const { name, run } = await createdAgain();
+    const { name, run } = await recreateWorkspace();
     expect(await tf('adopt', name)).toMatchObject({ code: 0 });
     expect(await iac.ended(run)).toMatchObject({ phase: 'planned_and_finished' });
-    await iac.says(name, 'Valid');
+    await iac.waitForReadyReason(name, 'Valid');
     expect((await tf('adopt', name)).err).toContain('already has a state');
   });
 
   it('starts without the former state if a user resolves it [T9.6]', NIGHTLY, async () => {
-    const { name, run } = await createdAgain();
+    const { name, run } = await recreateWorkspace();
     expect(await tf('resolve', name, '--reason', 'all was removed by hand')).toMatchObject({ code: 0 });
     expect(await iac.ended(run)).toMatchObject({ phase: 'applied', changesAdd: 1 });
   });
@@ -105,9 +105,9 @@ describe('a recreated workspace', () => {
         name,
       };
       await stack.kube.patch(key, { status }, { kind: 'merge', subresource: 'status' });
-      await iac.says(name, 'FormerState');
+      await iac.waitForReadyReason(name, 'FormerState');
       expect(await tf('adopt', name)).toMatchObject({ code: 0 });
-      await iac.says(name, 'Valid');
+      await iac.waitForReadyReason(name, 'Valid');
       expect(await iac.ended(await iac.start(name))).toMatchObject({ phase: 'planned_and_finished' });
     },
   );
@@ -116,9 +116,9 @@ describe('a recreated workspace', () => {
     'cannot adopt the former state until an apply in progress has ended [T9.6] [T16.3]',
     NIGHTLY,
     async () => {
-      const { workspace, text, run, finish, terminate } = await heldApply();
+      const { workspace, text, run, finish, terminate } = await startBlockedApply();
       await removeByForce(workspace);
-      await iac.says(await iac.workspace(text, {}, workspace), 'FormerState');
+      await iac.waitForReadyReason(await iac.workspace(text, {}, workspace), 'FormerState');
       expect((await tf('adopt', workspace)).err).toContain('the former state may still change');
       await terminate();
       await finish();
@@ -133,13 +133,13 @@ it(
   'a run that has lost its workflow and workspace ends only after its apply, and frees the slot [T16.3] [T4.3]',
   NIGHTLY,
   async () => {
-    const { workspace, text, run, finish, terminate } = await heldApply();
+    const { workspace, text, run, finish, terminate } = await startBlockedApply();
     await removeByForce(workspace);
     await terminate();
-    expect(await iac.waitsFor(run, 'WorkspaceGone')).toMatchObject({ phase: 'running' });
+    expect(await iac.waitForProgressReason(run, 'WorkspaceGone')).toMatchObject({ phase: 'running' });
     await finish();
     expect((await iac.ended(run)).message).toContain('its apply ended as applied');
-    await iac.says(await iac.workspace(text, {}, workspace), 'FormerState');
+    await iac.waitForReadyReason(await iac.workspace(text, {}, workspace), 'FormerState');
     expect(await tf('adopt', workspace)).toMatchObject({ code: 0 });
   },
 );
@@ -150,7 +150,7 @@ it('runs keep their order and are each applied once after a worker and bridge ou
   const runs: string[] = [];
   for (const n of [1, 2, 3]) runs.push(await iac.start(name, revision(n)));
   await stop('bridge');
-  await heal();
+  await restartDeadComponents();
   const ends = [];
   for (const run of runs) ends.push(await iac.ended(run));
   expect(ends).toMatchObject([1, 0, 0].map((changesAdd) => ({ phase: 'applied', changesAdd })));
@@ -163,15 +163,15 @@ it(
   NIGHTLY,
   async () => {
     await stop('bridge');
-    await heal({ DROVER_IAC_SERVER_URL: undefined, DROVER_IAC_SERVER_TOKEN: undefined });
+    await restartDeadComponents({ DROVER_IAC_SERVER_URL: undefined, DROVER_IAC_SERVER_TOKEN: undefined });
     const name = await iac.workspace(THING);
-    await iac.says(name, 'NoServer');
+    await iac.waitForReadyReason(name, 'NoServer');
     const first = await iac.start(name);
     const others = await Promise.all(Array.from({ length: 99 }, () => iac.start(name)));
-    for (const run of [first, ...others]) await iac.waitsFor(run, 'NoServer');
-    expect(await refusalOf(iac.start(name))).toContain('queued runs and the limit is 100');
+    for (const run of [first, ...others]) await iac.waitForProgressReason(run, 'NoServer');
+    expect(await getRejectionMessage(iac.start(name))).toContain('queued runs and the limit is 100');
     for (const run of others) await iac.delete('TerraformRun', run);
-    await mend();
+    await repairStack();
     expect(await iac.ended(first)).toMatchObject({ phase: 'applied' });
   },
 );
@@ -185,7 +185,7 @@ it(
     await iac.ended(await iac.start(name, revision(1)));
     await stop('server');
     await cp(store, `${store}-backup`, { recursive: true });
-    await heal();
+    await restartDeadComponents();
     await iac.ended(await iac.start(name, revision(2)));
     await iac.untilWorkspace(
       name,
@@ -194,14 +194,14 @@ it(
     await stop('server');
     await rm(store, { recursive: true });
     await rename(`${store}-backup`, store);
-    await heal();
+    await restartDeadComponents();
     expect(await iac.ended(await iac.start(name, revision(2)))).toMatchObject({
       phase: 'failed',
       reason: 'StateWentBack',
     });
-    await iac.says(name, 'StateWentBack');
+    await iac.waitForReadyReason(name, 'StateWentBack');
     expect(await tf('resolve', name, '--reason', 'compared with what exists')).toMatchObject({ code: 0 });
-    await iac.says(name, 'Valid');
+    await iac.waitForReadyReason(name, 'Valid');
     expect(await iac.ended(await iac.start(name, revision(2)))).toMatchObject({
       phase: 'applied',
       changesChange: 1,
@@ -213,7 +213,7 @@ it(
   'after an apply with an unknown outcome, other runs wait until a user resolves the workspace [T8.8]',
   NIGHTLY,
   async () => {
-    const { workspace, run, finish } = await heldApply();
+    const { workspace, run, finish } = await startBlockedApply();
     process.kill(await iac.pidOf(run, 'engine.json'), 'SIGKILL');
     expect(await iac.ended(run)).toMatchObject({ phase: 'apply_unknown', reason: 'EngineKilled' });
     await finish();
@@ -221,7 +221,7 @@ it(
     await iac.annotate('TerraformRun', `${run}-reconcile`, { 'iac.drover.dev/cancel': 'true' });
     await iac.ended(`${run}-reconcile`);
     const next = await iac.start(workspace);
-    await iac.waitsFor(next, 'NeedsReconcile');
+    await iac.waitForProgressReason(next, 'NeedsReconcile');
     expect(await tf('resolve', workspace, '--reason', 'nothing was made')).toMatchObject({ code: 0 });
     expect(await iac.ended(next)).toMatchObject({ phase: 'applied' });
   },
@@ -261,7 +261,7 @@ it(
       headers: { authorization: `Bearer ${call?.access_token}`, 'content-type': 'application/vnd.api+json' },
       body: JSON.stringify({ data: { type: 'task-results', attributes: { status: 'failed' } } }),
     });
-    await iac.waitsFor(run, 'RunTaskFailed');
+    await iac.waitForProgressReason(run, 'RunTaskFailed');
     const override = { 'iac.drover.dev/override': 'gate agreed with security' };
     await iac.annotate('TerraformRun', run, override);
     await poll(

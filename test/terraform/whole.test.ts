@@ -15,7 +15,7 @@ import { startRecorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { iacObjects, refusalOf, type IacObjects } from './support/iac-objects.js';
+import { iacObjects, getRejectionMessage, type IacObjects } from './support/iac-objects.js';
 
 let stack: Stack;
 let iac: IacObjects;
@@ -56,26 +56,26 @@ async function start(of: string, spec: object = {}): Promise<string> {
 
 const run = async (name: string): Promise<TerraformRun['status']> =>
   (await iac.get<TerraformRun>('TerraformRun', name))?.status;
-const workspaceOf = async (name: string): Promise<Workspace['status']> =>
+const getWorkspaceStatus = async (name: string): Promise<Workspace['status']> =>
   (await iac.get<Workspace>('Workspace', name))?.status;
-const reaches = (name: string, phase: string): Promise<TerraformRun['status']> =>
+const waitForPhase = (name: string, phase: string): Promise<TerraformRun['status']> =>
   poll(
     () => run(name),
     (status) => status?.phase === phase,
   );
 const condition = (status: TerraformRun['status'], type: string): string | undefined =>
   status?.conditions?.find((each) => each.type === type)?.reason;
-const pidIn = async (file: string): Promise<number> =>
+const readPid = async (file: string): Promise<number> =>
   (JSON.parse(await readFile(file, 'utf8')) as { pid: number }).pid;
 const approve = async (name: string): Promise<void> => {
-  const { planDigest = '' } = (await reaches(name, 'apply_pending')) ?? {};
+  const { planDigest = '' } = (await waitForPhase(name, 'apply_pending')) ?? {};
   await iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': planDigest.slice(0, 12) });
 };
 
 it('a run is created, waits, is approved by an annotation, and is applied [T4.1] [T1.8] [T6.5] [T3.6]', async () => {
   const of = await workspace();
   const name = await start(of, { description: 'the first one' });
-  const waiting = await reaches(name, 'apply_pending');
+  const waiting = await waitForPhase(name, 'apply_pending');
   expect(waiting).toMatchObject({
     changesAdd: 2,
     changesChange: 0,
@@ -88,7 +88,7 @@ it('a run is created, waits, is approved by an annotation, and is applied [T4.1]
   expect(condition(waiting, 'Progressing')).toBe('ApprovalRequired');
   expect(
     await poll(
-      () => workspaceOf(of),
+      () => getWorkspaceStatus(of),
       (status) => status?.state === 'waiting_apply',
     ),
   ).toMatchObject({ currentRun: name, lock: { kind: 'run' } });
@@ -104,7 +104,7 @@ it('a run is created, waits, is approved by an annotation, and is applied [T4.1]
   expect(applied?.outputs).toEqual({ revision: '"one"' });
   expect(condition(applied, 'Succeeded')).toBe('Applied');
   const after = await poll(
-    () => workspaceOf(of),
+    () => getWorkspaceStatus(of),
     (status) => status?.lock === undefined && status?.state === 'completed',
   );
   expect(after?.stateVersion).toMatchObject({ resourceCount: 2, turn: 1 });
@@ -126,15 +126,15 @@ it('a second approval by the same user does not count, and neither does a forged
 it('a run with no changes ends after its plan, and plan-only runs do not hold the slot [T6.1] [T3.2]', async () => {
   const of = await workspace({ autoApply: true });
   const first = await start(of);
-  await reaches(first, 'applied');
+  await waitForPhase(first, 'applied');
   const again = await start(of);
-  expect((await reaches(again, 'planned_and_finished'))?.planDigest).toMatch(/^[0-9a-f]{64}$/);
+  expect((await waitForPhase(again, 'planned_and_finished'))?.planDigest).toMatch(/^[0-9a-f]{64}$/);
   const plan = await start(of, { type: 'plan_only', isDestroy: true });
-  expect(await reaches(plan, 'success')).toMatchObject({ changesDestroy: 2, stage: 'completed' });
+  expect(await waitForPhase(plan, 'success')).toMatchObject({ changesDestroy: 2, stage: 'completed' });
   const drift = await start(of, { type: 'drift_check' });
-  await reaches(drift, 'success');
+  await waitForPhase(drift, 'success');
   const status = await poll(
-    () => workspaceOf(of),
+    () => getWorkspaceStatus(of),
     (now) => now?.drift?.lastCheckAt !== undefined,
   );
   expect(status).toMatchObject({ state: 'plan_done', drift: { hasDrift: false, checkStatus: 'success' } });
@@ -142,12 +142,14 @@ it('a run with no changes ends after its plan, and plan-only runs do not hold th
 
 it('an approval of a different plan is rejected and changes nothing [T6.5] [T15.1]', async () => {
   const name = await start(await workspace());
-  const { planDigest = '' } = (await reaches(name, 'apply_pending')) ?? {};
+  const { planDigest = '' } = (await waitForPhase(name, 'apply_pending')) ?? {};
   const other = iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': 'a'.repeat(64) });
-  expect(await refusalOf(other)).toContain(`does not match the pending plan ${planDigest.slice(0, 12)}`);
+  expect(await getRejectionMessage(other)).toContain(
+    `does not match the pending plan ${planDigest.slice(0, 12)}`,
+  );
   expect((await run(name))?.phase).toBe('apply_pending');
   await iac.annotate('TerraformRun', name, { 'iac.drover.dev/cancel': 'true' });
-  expect((await reaches(name, 'cancelled'))?.answers ?? []).toEqual([]);
+  expect((await waitForPhase(name, 'cancelled'))?.answers ?? []).toEqual([]);
 });
 
 it('the runs of a workspace execute one at a time, and not while it is locked [T3.2]', async () => {
@@ -165,9 +167,9 @@ it('the runs of a workspace execute one at a time, and not while it is locked [T
   );
   expect(held?.phase).toBe('pending');
   await iac.change('Workspace', of, { locked: false, lockReason: null });
-  const one = await reaches(first, 'applied');
+  const one = await waitForPhase(first, 'applied');
   // The second run found no changes, so it planned from the state that the first one wrote.
-  const two = await reaches(second, 'planned_and_finished');
+  const two = await waitForPhase(second, 'planned_and_finished');
   expect(Date.parse(two?.completionTime ?? '')).toBeGreaterThan(Date.parse(one?.completionTime ?? ''));
 });
 
@@ -180,9 +182,9 @@ it('an applied run triggers a run in the downstream workspace [T12.3] [T12.4]', 
     triggerCondition: 'apply_success',
   });
   const name = await start(network);
-  const [trigger] = (await reaches(name, 'applied'))?.triggers ?? [];
+  const [trigger] = (await waitForPhase(name, 'applied'))?.triggers ?? [];
   expect(trigger).toMatchObject({ target: expect.stringContaining(app) as string, status: 'triggered' });
-  expect((await reaches(trigger?.targetRun ?? '', 'applied'))?.requester).toBe('drover:admin');
+  expect((await waitForPhase(trigger?.targetRun ?? '', 'applied'))?.requester).toBe('drover:admin');
 });
 
 it("a run's status lists the targets that were notified of its completion [T11.1] [T4.2]", async () => {
@@ -198,7 +200,7 @@ it("a run's status lists the targets that were notified of its completion [T11.1
     notifications: [{ name: target, events: ['task_completed'] }],
   });
   const name = await start(of);
-  await reaches(name, 'applied');
+  await waitForPhase(name, 'applied');
   const shown = await poll(
     () => run(name),
     (status) => ['success', 'failed'].includes(status?.notifications?.[0]?.status ?? ''),
@@ -234,26 +236,26 @@ subjects: [{ kind: ServiceAccount, name: default, namespace: ${stack.namespace} 
     things(1, `provisioner "local-exec" { command = "echo \${var.revision}; exit 1" }`),
   );
   const name = await start(of);
-  const failed = await reaches(name, 'failed');
+  const failed = await waitForPhase(name, 'failed');
   expect(failed).toMatchObject({ reason: 'ApplyFailed' });
   const shown = await iac.get('TerraformRun', name);
   const { items } = await stack.kube.list(
     { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
     { namespace: stack.namespace },
   );
-  const told = JSON.stringify([shown, items, await iac.get('Workspace', of)]);
-  expect(told).not.toContain(canary);
+  const visible = JSON.stringify([shown, items, await iac.get('Workspace', of)]);
+  expect(visible).not.toContain(canary);
   expect(await historyTexts(stack.temporal, failed?.temporal?.workflowId ?? '')).not.toContain(canary);
 });
 
 it('a workspace whose state has resources cannot be deleted until they are destroyed [T3.7]', async () => {
   const of = await workspace({ autoApply: true });
-  await reaches(await start(of), 'applied');
-  expect(await refusalOf(iac.delete('Workspace', of))).toMatch(/has 2 resources/);
-  const down = await start(of, { isDestroy: true });
-  expect(await reaches(down, 'applied')).toMatchObject({ changesDestroy: 2 });
+  await waitForPhase(await start(of), 'applied');
+  expect(await getRejectionMessage(iac.delete('Workspace', of))).toMatch(/has 2 resources/);
+  const destroyRun = await start(of, { isDestroy: true });
+  expect(await waitForPhase(destroyRun, 'applied')).toMatchObject({ changesDestroy: 2 });
   await poll(
-    () => workspaceOf(of),
+    () => getWorkspaceStatus(of),
     (status) => status?.stateVersion?.resourceCount === 0 && status.lock === undefined,
   );
   expect(await iac.delete('Workspace', of)).toBe(true);
@@ -275,14 +277,14 @@ it('a run terminated during its apply can be released by a user, and the resourc
   // Simulate an unreachable host.
   const { uid = '' } = (await iac.get('TerraformRun', name))?.metadata ?? {};
   const folder = join(servers.dataDir, 'data', 'iac', 'ops', `${uid}-apply`);
-  const pids = await Promise.all(['runner.lock', 'engine.json'].map((file) => pidIn(join(folder, file))));
+  const pids = await Promise.all(['runner.lock', 'engine.json'].map((file) => readPid(join(folder, file))));
   for (const pid of pids) process.kill(pid, 'SIGSTOP');
   onTestFinished(() => {
     for (const pid of pids) process.kill(pid, 'SIGKILL');
   });
   await stack.temporal.workflow.getHandle(applying?.temporal?.workflowId ?? '').terminate('by a test');
   await iac.annotate('TerraformRun', name, { 'iac.drover.dev/release': 'the host burns' });
-  expect(await reaches(name, 'apply_unknown')).toMatchObject({
+  expect(await waitForPhase(name, 'apply_unknown')).toMatchObject({
     reason: 'RunnerLost',
     inDoubt: [{ address: 'terraform_data.thing[0]', action: 'create' }],
   });
@@ -291,9 +293,9 @@ it('a run terminated during its apply can be released by a user, and the resourc
     (status) => status?.phase === 'apply_pending',
   );
   expect(waits).toMatchObject({ changesAdd: 1 });
-  expect((await workspaceOf(of))?.inDoubt).toMatchObject([{ address: 'terraform_data.thing[0]' }]);
+  expect((await getWorkspaceStatus(of))?.inDoubt).toMatchObject([{ address: 'terraform_data.thing[0]' }]);
   await iac.annotate('TerraformRun', `${name}-reconcile`, {
     'iac.drover.dev/reject': waits?.planDigest ?? '',
   });
-  await reaches(`${name}-reconcile`, 'cancelled');
+  await waitForPhase(`${name}-reconcile`, 'cancelled');
 });

@@ -10,13 +10,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterId } from '../../api/core/cluster-id.js';
 import { createRuns } from '../../client/runs/runs.js';
 import type { Runs } from '../../client/runs/runs.js';
-import { lookAtRun } from '../../crd-bridge/plan/status/standstill.js';
+import { diagnoseOpenRun } from '../../crd-bridge/plan/status/standstill.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import { readClusterUid } from '../../kube/cluster-id.js';
 import { loadKubeConfig } from '../../kube/config.js';
 import { dataPaths } from '../../local/paths.js';
 import { startDetached, stopProcess } from '../../local/processes.js';
-import { becomeCurrent } from '../../worker/current-build.js';
+import { makeBuildCurrent } from '../../worker/current-build.js';
 import { recordServer } from '../support/leftovers.js';
 import { action, stages, startScriptedWorker, workflow } from '../support/scripted.js';
 import type { ScriptedRun, ScriptedWorker } from '../support/scripted.js';
@@ -38,7 +38,7 @@ async function start(buildId: string, beside?: ScriptedWorker): Promise<Scripted
     build: buildOf(buildId),
     ...(beside !== undefined && { beside }),
   });
-  await becomeCurrent(
+  await makeBuildCurrent(
     worker.client.workflowService,
     { ...buildOf(buildId), deploymentName: `drover-${worker.cluster}` },
     { namespace, identity: 'test', log: pino({ level: 'silent' }), signal: ending.signal },
@@ -129,18 +129,18 @@ describe('a run', () => {
       (run) => run?.waiting !== undefined,
     );
     if (waiting === undefined) throw new Error('the run is gone');
-    const answers = async () => (await runs.progress(workflowId, { timeoutMs: 1_000 })) !== undefined;
-    const look = await lookAtRun(waiting, answers, { now: Date.now(), taskWaitMs: 0 });
-    expect(look).toMatchObject({ kind: 'stands', standstill: { reason: 'NoWorker' } });
-    const message = look.kind === 'stands' ? look.standstill.message : '';
+    const isResponsive = async () => (await runs.progress(workflowId, { timeoutMs: 1_000 })) !== undefined;
+    const diagnosis = await diagnoseOpenRun(waiting, isResponsive, { now: Date.now(), taskWaitMs: 0 });
+    expect(diagnosis).toMatchObject({ kind: 'stands', stall: { reason: 'NoWorker' } });
+    const message = diagnosis.kind === 'stands' ? diagnosis.stall.message : '';
     expect(message).toContain('is pinned to build "one"');
 
     const command = /\(temporal (workflow update-options [^)]*)\)/.exec(message)?.[1] ?? '';
-    const words = [...command.replace(/BUILD$/, 'two').matchAll(/'([^']*)'|(\S+)/g)].map(
+    const args = [...command.replace(/BUILD$/, 'two').matchAll(/'([^']*)'|(\S+)/g)].map(
       ([, quoted, word]) => quoted ?? word ?? '',
     );
     const where = ['--address', servers.temporal, '--namespace', namespace, '--yes'];
-    await promisify(execFile)(servers.endpoints.temporalCli ?? 'temporal', [...words, ...where]);
+    await promisify(execFile)(servers.endpoints.temporalCli ?? 'temporal', [...args, ...where]);
     expect(await two.client.workflow.getHandle(workflowId).result()).toMatchObject({ phase: 'Succeeded' });
   });
 });

@@ -207,20 +207,20 @@ describe.concurrent('cancel', () => {
     const runs = createRuns(scripted.client);
     const { settlements } = runs;
     const { cluster } = scripted;
-    const look = (isOurs = true) =>
-      settlements.look({ cluster, workflowId: stage }, () => Promise.resolve(isOurs));
-    expect(await look()).toEqual({ kind: 'none' });
+    const readSettlement = (isOurs = true) =>
+      settlements.getState({ cluster, workflowId: stage }, () => Promise.resolve(isOurs));
+    expect(await readSettlement()).toEqual({ kind: 'none' });
     const bounds = { undoStepMs: 60_000, settleMs: 60_000, pauseReminderMs: 500, lastAttemptMs: 500 };
     for (let twice = 0; twice < 2; twice += 1)
       await settlements.start({ cluster, workflowId: stage, bounds });
     await client.getHandle(`${stage}/settle`).result();
-    expect(await look(false)).toEqual({ kind: 'foreign' });
-    expect(await look()).toMatchObject({
+    expect(await readSettlement(false)).toEqual({ kind: 'foreign' });
+    expect(await readSettlement()).toMatchObject({
       kind: 'ended',
       settled: [{ workflow: 0, action: 1, outcome: { phase: 'Failed', message: 'settled' } }],
     });
     expect(run.recording.events.filter((event) => event.startsWith('settle'))).toEqual(['settle lost']);
-    expect(await runs.told({ workflowId: stage })).toMatchObject({
+    expect(await runs.readStageActions({ workflowId: stage })).toMatchObject({
       begun: [{ action: 0 }, { action: 1 }],
       ended: [{ workflow: 0, action: 0, outcome: { phase: 'Succeeded' } }],
     });
@@ -228,15 +228,15 @@ describe.concurrent('cancel', () => {
 
   it('ends the nested plan of a terminated stage', async ({ expect }) => {
     const nested = action('nested', { type: 'Plan', step: { kind: 'plan' } });
-    let looks = 0;
+    let stopPolls = 0;
     const ref = { name: 'n', namespace: 'test', uid: 'u' };
     const run = await scripted.run(
       { stages: stages({ name: 'one', workflows: [workflow([nested])] }) },
       {
-        'look nested': ((look: { stop?: true }) => {
-          if (look.stop === true) looks += 1;
+        'look nested': ((task: { stop?: true }) => {
+          if (task.stop === true) stopPolls += 1;
           return Promise.resolve(
-            looks < 2
+            stopPolls < 2
               ? { kind: 'waiting', ref, message: 'runs' }
               : {
                   kind: 'ended',

@@ -23,24 +23,24 @@ const clusters = (...names: string[]): Script[string] => ({
   kind: 'clusters',
   clusters: names.map((name) => ({ cluster: `ns/${name}`, clusterId: `id-${name}` })),
 });
-const spread = (name: string, extra: Parameters<typeof action>[1] = {}) =>
+const perClusterAction = (name: string, extra: Parameters<typeof action>[1] = {}) =>
   action(name, { type: 'Subscription', perCluster: {}, ...extra });
 /** Returns a scripted action that finishes once the run has recorded `event`. */
 const after = (run: () => ScriptedRun, event: string) => async () => {
   await until(run(), event);
   return {};
 };
-const actionOf = (list: readonly StageStatus[], index: number): ActionStatus => {
+const actionAtIndex = (list: readonly StageStatus[], index: number): ActionStatus => {
   const found = list[0]?.workflowExecutions?.[0]?.actionStatuses?.[index];
   if (found === undefined) throw new Error(`no action ${index}`);
   return found;
 };
-const inClusters = (status: ActionStatus): string[] =>
+const clusterPhases = (status: ActionStatus): string[] =>
   (status.clusterStatuses ?? []).map(
     ({ cluster, phase, reason }) => `${cluster} ${phase}${reason === undefined ? '' : ` ${reason}`}`,
   );
 const subscription = (name: string) => ({ apiVersion: 'v', kind: 'Subscription', name, uid: `uid-${name}` });
-const made = (name: string) => ({
+const createdOutputs = (name: string) => ({
   outputs: { subscriptionRef: subscription(name), created: [subscription(name)] },
 });
 
@@ -48,11 +48,16 @@ describe('per-cluster actions', () => {
   it('run in order within each cluster, independently of other clusters [S3.43]', async () => {
     const state: { run?: ScriptedRun } = {};
     const run = await scripted.run(
-      { stages: stages({ name: 'one', workflows: [workflow([spread('x'), spread('y'), 'last'])] }) },
+      {
+        stages: stages({
+          name: 'one',
+          workflows: [workflow([perClusterAction('x'), perClusterAction('y'), 'last'])],
+        }),
+      },
       {
         'targets x': clusters('a', 'b'),
         'targets y': clusters('a', 'b', 'c'),
-        'x@ns/a': made('x-a'),
+        'x@ns/a': createdOutputs('x-a'),
         'x@ns/b': after(() => state.run ?? fail(), 'Succeeded y@ns/a'),
       },
     );
@@ -66,12 +71,12 @@ describe('per-cluster actions', () => {
     expect(events.indexOf('start y@ns/a')).toBeLessThan(events.indexOf('Succeeded x@ns/b'));
     expect(events.indexOf('start y@ns/b')).toBeGreaterThan(events.indexOf('Succeeded x@ns/b'));
     expect(events.slice(-2)).toEqual(['start last', 'Succeeded last']);
-    expect(inClusters(actionOf(result.stages, 1))).toEqual([
+    expect(clusterPhases(actionAtIndex(result.stages, 1))).toEqual([
       'ns/a Succeeded',
       'ns/b Succeeded',
       'ns/c Succeeded',
     ]);
-    expect(actionOf(result.stages, 0)).toMatchObject({
+    expect(actionAtIndex(result.stages, 0)).toMatchObject({
       effect: 'Done',
       message: '2 of 2 clusters done',
       outputs: { subscriptionRefs: [subscription('x-a')], created: [subscription('x-a')] },
@@ -84,7 +89,7 @@ describe('per-cluster actions', () => {
       {
         stages: stages({
           name: 'one',
-          workflows: [workflow([spread('x', { perCluster: { limit: 1 } }), 'last'])],
+          workflows: [workflow([perClusterAction('x', { perCluster: { limit: 1 } }), 'last'])],
         }),
       },
       {
@@ -97,8 +102,8 @@ describe('per-cluster actions', () => {
       'targets x', 'start x@ns/a', 'Succeeded x@ns/a', 'start x@ns/b', 'Failed x@ns/b',
     ]); // oxfmt-ignore
     expect(phasesOf(ended)).toEqual(['one=Failed(Failed:x=Failed/NotReady,last=Skipped/FailFast)']);
-    expect(actionOf(ended, 0).message).toBe('1 of 3 clusters done; failed in ns/b: no Base yet');
-    expect(inClusters(actionOf(ended, 0))).toEqual([
+    expect(actionAtIndex(ended, 0).message).toBe('1 of 3 clusters done; failed in ns/b: no Base yet');
+    expect(clusterPhases(actionAtIndex(ended, 0))).toEqual([
       'ns/a Succeeded',
       'ns/b Failed NotReady',
       'ns/c Skipped FailFast',
@@ -110,7 +115,9 @@ describe('per-cluster actions', () => {
       {
         stages: stages({
           name: 'one',
-          workflows: [workflow([spread('x'), spread('y')], { failurePolicy: 'Continue' })],
+          workflows: [
+            workflow([perClusterAction('x'), perClusterAction('y')], { failurePolicy: 'Continue' }),
+          ],
         }),
       },
       {
@@ -121,11 +128,14 @@ describe('per-cluster actions', () => {
     );
     const { stages: ended } = await run.result();
     expect(phasesOf(ended)).toEqual(['one=Failed(Failed:x=Failed/NotReady,y=Failed/DependencyFailed)']);
-    expect(inClusters(actionOf(ended, 1))).toEqual(['ns/a Skipped DependencyFailed', 'ns/b Succeeded']);
+    expect(clusterPhases(actionAtIndex(ended, 1))).toEqual([
+      'ns/a Skipped DependencyFailed',
+      'ns/b Succeeded',
+    ]);
   });
 
   it('that are hooks finish in all other clusters when one cluster fails', async () => {
-    const hook = (name: string) => spread(name, { perCluster: { limit: 1, independent: true } });
+    const hook = (name: string) => perClusterAction(name, { perCluster: { limit: 1, independent: true } });
     const run = await scripted.run(
       { stages: stages({ name: 'one', workflows: [workflow([hook('x'), hook('y'), 'last'])] }) },
       {
@@ -135,21 +145,24 @@ describe('per-cluster actions', () => {
       },
     );
     const { stages: ended } = await run.result();
-    expect(inClusters(actionOf(ended, 1))).toEqual(['ns/a Skipped DependencyFailed', 'ns/b Succeeded']);
+    expect(clusterPhases(actionAtIndex(ended, 1))).toEqual([
+      'ns/a Skipped DependencyFailed',
+      'ns/b Succeeded',
+    ]);
     expect(phasesOf(ended)[0]).toContain('last=Skipped/FailFast');
   });
 
   it('skip a cluster that was removed before its turn', async () => {
     const run = await scripted.run(
-      { stages: stages({ name: 'one', workflows: [workflow([spread('x')])] }) },
+      { stages: stages({ name: 'one', workflows: [workflow([perClusterAction('x')])] }) },
       {
         'targets x': clusters('a', 'b'),
         'x@ns/a': { phase: 'Failed', reason: 'ClusterGone', message: 'no longer exists', effect: 'None' },
       },
     );
     const { stages: ended } = await run.result();
-    expect(inClusters(actionOf(ended, 0))).toEqual(['ns/a Skipped ClusterGone', 'ns/b Succeeded']);
-    expect(actionOf(ended, 0)).toMatchObject({
+    expect(clusterPhases(actionAtIndex(ended, 0))).toEqual(['ns/a Skipped ClusterGone', 'ns/b Succeeded']);
+    expect(actionAtIndex(ended, 0)).toMatchObject({
       phase: 'Succeeded',
       message: '1 of 2 clusters done; skipped in ns/a: no longer exists',
     });
@@ -160,7 +173,11 @@ describe('per-cluster actions', () => {
       {
         stages: stages({
           name: 'one',
-          workflows: [workflow([spread('x'), spread('y'), spread('z')], { failurePolicy: 'Continue' })],
+          workflows: [
+            workflow([perClusterAction('x'), perClusterAction('y'), perClusterAction('z')], {
+              failurePolicy: 'Continue',
+            }),
+          ],
         }),
       },
       {
@@ -173,12 +190,17 @@ describe('per-cluster actions', () => {
     expect(phasesOf(ended)).toEqual([
       'one=Failed(Failed:x=Skipped/WhenFalse,y=Failed/NoMatchingCluster,z=Succeeded)',
     ]);
-    expect(actionOf(ended, 1).effect).toBe('None');
+    expect(actionAtIndex(ended, 1).effect).toBe('None');
   });
 
   it('wait for an earlier action to finish in all clusters if they read its outputs', async () => {
     const run = await scripted.run(
-      { stages: stages({ name: 'one', workflows: [workflow([spread('x'), spread('y', { uses: ['x'] })])] }) },
+      {
+        stages: stages({
+          name: 'one',
+          workflows: [workflow([perClusterAction('x'), perClusterAction('y', { uses: ['x'] })])],
+        }),
+      },
       { 'targets x': clusters('a', 'b'), 'targets y': clusters('a') },
     );
     await run.result();
@@ -193,8 +215,8 @@ describe('per-cluster actions', () => {
     const run = await scripted.run(
       {
         stages: stages(
-          { name: 'one', workflows: [workflow([spread('x')])] },
-          { name: 'two', workflows: [workflow([spread('y')])] },
+          { name: 'one', workflows: [workflow([perClusterAction('x')])] },
+          { name: 'two', workflows: [workflow([perClusterAction('y')])] },
         ),
       },
       { 'targets x': named(3), 'targets y': named(1998) },
@@ -214,7 +236,7 @@ describe('per-cluster actions', () => {
       {
         stages: stages({
           name: 'one',
-          workflows: [workflow([spread('x', { perCluster: { limit: 1 } }), 'last'])],
+          workflows: [workflow([perClusterAction('x', { perCluster: { limit: 1 } }), 'last'])],
         }),
       },
       { 'targets x': clusters('a', 'b', 'c'), 'x@ns/b': () => untilCancelled() },
@@ -223,12 +245,12 @@ describe('per-cluster actions', () => {
     await run.handle.signal('cancel', 'test');
     const { phase, stages: ended } = await run.result();
     expect(phase).toBe('Cancelled');
-    expect(inClusters(actionOf(ended, 0))).toEqual([
+    expect(clusterPhases(actionAtIndex(ended, 0))).toEqual([
       'ns/a Succeeded',
       'ns/b Failed Cancelled',
       'ns/c Skipped Cancelled',
     ]);
-    expect(actionOf(ended, 0)).toMatchObject({ phase: 'Failed', reason: 'Cancelled', effect: 'Done' });
+    expect(actionAtIndex(ended, 0)).toMatchObject({ phase: 'Failed', reason: 'Cancelled', effect: 'Done' });
   });
 
   it('are retried manually in a new round, only in clusters where they did not succeed [S3.43]', async () => {
@@ -240,7 +262,10 @@ describe('per-cluster actions', () => {
     const run = await scripted.run(
       {
         onFailure: 'Pause',
-        stages: stages({ name: 'one', workflows: [workflow([spread('x'), spread('y')])] }),
+        stages: stages({
+          name: 'one',
+          workflows: [workflow([perClusterAction('x'), perClusterAction('y')])],
+        }),
       },
       {
         'targets x': clusters('a', 'b'),
@@ -257,20 +282,20 @@ describe('per-cluster actions', () => {
     expect(phase).toBe('Succeeded');
     expect(rounds.sort()).toEqual(['x-a 0', 'x-b 0', 'x-b 1', 'y-b 0']);
     expect(run.recording.events.filter((event) => event === 'targets x')).toHaveLength(1);
-    expect(inClusters(actionOf(ended, 1))).toEqual(['ns/a Succeeded', 'ns/b Succeeded']);
+    expect(clusterPhases(actionAtIndex(ended, 1))).toEqual(['ns/a Succeeded', 'ns/b Succeeded']);
   });
 
   it('are undone only in the clusters where they may have taken effect', async () => {
     const list = stages({
       name: 'one',
-      workflows: [workflow([spread('x', { capture: true, perCluster: { limit: 1 } })])],
+      workflows: [workflow([perClusterAction('x', { capture: true, perCluster: { limit: 1 } })])],
     });
     const target = await scripted.run(
       { stages: list },
       {
         'targets x': clusters('a', 'b', 'c'),
         'x@ns/a': (task) =>
-          Promise.resolve({ outputs: { ...made('x-a').outputs, priorRef: task.prior } } as never),
+          Promise.resolve({ outputs: { ...createdOutputs('x-a').outputs, priorRef: task.prior } } as never),
         'x@ns/b': { phase: 'Failed', reason: 'Timeout', message: 'timed out', effect: 'Unknown' },
       },
     );
@@ -306,7 +331,7 @@ describe('per-cluster actions', () => {
       }),
       expect.objectContaining({ name: 'prior' }),
     ]);
-    expect(inClusters(actionOf(ended, 0))).toEqual(['ns/a Succeeded', 'ns/b Succeeded']);
+    expect(clusterPhases(actionAtIndex(ended, 0))).toEqual(['ns/a Succeeded', 'ns/b Succeeded']);
   });
 });
 

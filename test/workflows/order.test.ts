@@ -122,7 +122,7 @@ describe('order of workflows and actions', () => {
 });
 
 describe('failure policies', () => {
-  const rows: [string, Parameters<ScriptedWorker['run']>[0], string[]][] = [
+  const cases: [string, Parameters<ScriptedWorker['run']>[0], string[]][] = [
     [
       'workflow FailFast skips the rest',
       { stages: stages({ name: 's', workflows: [workflow(['bad', 'b', 'c'])] }) },
@@ -236,7 +236,7 @@ describe('failure policies', () => {
       ],
     ],
   ];
-  it.each(rows)('%s [S4.8] [S4.10]', async (_, input, expected) => {
+  it.each(cases)('%s [S4.8] [S4.10]', async (_, input, expected) => {
     const run = await scripted.run(input, { bad: failed, slow: slow(300), endless: () => untilCancelled() });
     const result = await run.result();
     expect(phasesOf(result.stages)).toEqual(expected);

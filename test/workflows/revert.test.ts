@@ -28,7 +28,7 @@ const list = () =>
   );
 
 /** Builds what the bridge derives from a Revert's target: the undo plan and the initial status of every stage. */
-function inverse(statuses: StageStatus[], undone: string[] = []) {
+function buildRevertInput(statuses: StageStatus[], undone: string[] = []) {
   const undo = planUndo({ stages: list(), statuses, undone });
   const initial = list().map(
     (stage, index) => undo.find((item) => item.index === index)?.status ?? pendingStage(stage),
@@ -36,7 +36,7 @@ function inverse(statuses: StageStatus[], undone: string[] = []) {
   return { undo, undoStatuses: initial };
 }
 
-async function executed(script: Script = {}): Promise<StageStatus[]> {
+async function executeForward(script: Script = {}): Promise<StageStatus[]> {
   const run = await scripted.run({ stages: list() }, script);
   return (await run.result()).stages;
 }
@@ -45,14 +45,14 @@ const revert = (statuses: StageStatus[], script: Script = {}, undone: string[] =
   scripted.run(
     {
       run: { operation: 'Revert', target: { name: 'target', uid: 'target-uid' } } as never,
-      ...inverse(statuses, undone),
+      ...buildRevertInput(statuses, undone),
     },
     script,
   );
 
 describe('revert', () => {
   it('undoes in reverse order of completion and ends Succeeded [S5.46]', async () => {
-    const statuses = await executed({
+    const statuses = await executeForward({
       d: async () => {
         await new Promise((resolve) => setTimeout(resolve, 300));
         return {};
@@ -73,7 +73,7 @@ describe('revert', () => {
   });
 
   it('undoes attempted actions with an unknown effect and skips those with no effect [S5.46]', async () => {
-    const statuses = await executed({
+    const statuses = await executeForward({
       c: { phase: 'Failed', effect: 'Unknown' },
       d: { phase: 'Failed', effect: 'None' },
     });
@@ -85,7 +85,7 @@ describe('revert', () => {
   });
 
   it('stops at the first failure, lists the remaining actions and resumes there the next time [S5.48]', async () => {
-    const statuses = await executed();
+    const statuses = await executeForward();
     const first = await revert(statuses, { 'undo b': { phase: 'Failed', message: 'locked' } });
     const result = await first.result();
     expect(result).toMatchObject({ phase: 'Failed', reason: 'UndoFailed' });
@@ -102,7 +102,7 @@ describe('revert', () => {
   });
 
   it('can be cancelled, and lists the actions that remain to be undone', async () => {
-    const statuses = await executed();
+    const statuses = await executeForward();
     const run = await revert(statuses, { 'undo b': () => untilCancelled() });
     await expect.poll(() => run.recording.events, { timeout: 60_000 }).toContain('start undo b');
     await run.handle.signal('cancel');
@@ -113,8 +113,8 @@ describe('revert', () => {
   });
 
   it('of an interrupted run undoes the interrupted action first', async () => {
-    const statuses = await executed();
-    const cut = statuses.map((status, index) =>
+    const statuses = await executeForward();
+    const interrupted = statuses.map((status, index) =>
       index === 1
         ? closeStage(
             {
@@ -144,7 +144,7 @@ describe('revert', () => {
           )
         : status,
     );
-    const run = await revert(cut);
+    const run = await revert(interrupted);
     await run.result();
     expect(run.recording.events[0]).toBe('start undo d');
   });

@@ -34,7 +34,7 @@ const timer = (name: string, ms?: number, extra: Partial<ActionInput> = {}) =>
   });
 
 /** Waits until a status update contains `text`. */
-async function shows(run: ScriptedRun, text: string): Promise<void> {
+async function waitForStatusText(run: ScriptedRun, text: string): Promise<void> {
   await pollFor(`status to show ${text}`, () => JSON.stringify(run.recording.mirrors).includes(text));
 }
 
@@ -42,7 +42,7 @@ describe('a timed Wait', () => {
   it('runs in order as a timer without an activity, and appears in status [S3.55]', async () => {
     const began = Date.now();
     const run = await scripted.run({ stages: one('a', timer('pause', 1500), 'b') });
-    await shows(run, 'waiting until');
+    await waitForStatusText(run, 'waiting until');
     const result = await run.result();
     expect(Date.now() - began).toBeGreaterThanOrEqual(1500);
     expect(phasesOf(result.stages)).toEqual([
@@ -54,11 +54,11 @@ describe('a timed Wait', () => {
 
   it('ends immediately on a cancel', async () => {
     const run = await scripted.run({ stages: one(timer('pause', 3_600_000), 'b') });
-    await shows(run, 'waiting until');
-    const asked = Date.now();
+    await waitForStatusText(run, 'waiting until');
+    const cancelledAt = Date.now();
     await run.handle.signal('cancel');
     const result = await run.result();
-    expect(Date.now() - asked).toBeLessThan(60_000);
+    expect(Date.now() - cancelledAt).toBeLessThan(60_000);
     expect(result.phase).toBe('Cancelled');
     expect(phasesOf(result.stages)).toEqual([
       'one=Failed(Failed:pause=Failed/Cancelled,b=Skipped/Cancelled)',
@@ -67,7 +67,7 @@ describe('a timed Wait', () => {
 
   it('runs to completion after a cancel if it is not interruptible', async () => {
     const run = await scripted.run({ stages: one(timer('pause', 1500, { interruptible: false }), 'b') });
-    await shows(run, 'waiting until');
+    await waitForStatusText(run, 'waiting until');
     await run.handle.signal('cancel');
     const result = await run.result();
     expect(phasesOf(result.stages)).toEqual(['one=Failed(Failed:pause=Succeeded,b=Skipped/Cancelled)']);
@@ -101,9 +101,9 @@ describe('a timed Wait', () => {
 
 describe('an optional notification', () => {
   it('is skipped if it cannot be delivered, and its dependents still run [S3.56]', async () => {
-    const tell = action('tell', { type: 'Notify', optional: true, harmless: true });
+    const notify = action('tell', { type: 'Notify', optional: true, harmless: true });
     const run = await scripted.run(
-      { stages: one(tell, action('b', { dependsOn: ['tell'] })) },
+      { stages: one(notify, action('b', { dependsOn: ['tell'] })) },
       { tell: { phase: 'Failed', reason: 'Unreachable', message: 'connection refused' } },
     );
     const result = await run.result();
@@ -111,8 +111,8 @@ describe('an optional notification', () => {
     expect(phasesOf(result.stages)).toEqual([
       'one=Succeeded(Succeeded:tell=Skipped/NotDelivered,b=Succeeded)',
     ]);
-    const [told] = result.stages[0]?.workflowExecutions?.[0]?.actionStatuses ?? [];
-    expect(told?.message).toBe('connection refused');
+    const [notification] = result.stages[0]?.workflowExecutions?.[0]?.actionStatuses ?? [];
+    expect(notification?.message).toBe('connection refused');
   });
 
   it('fails the run when it is required', async () => {
@@ -129,7 +129,7 @@ describe('an optional notification', () => {
 describe('an approval', () => {
   const approval = (name = 'ok') =>
     action(name, { type: 'Approval', step: { kind: 'approval' }, harmless: true });
-  const asked = (more: object = {}) => ({
+  const approvalRequest = (more: object = {}) => ({
     kind: 'approval' as const,
     message: 'switch to b?',
     approvers: { users: ['alice', 'bob'], groups: ['ops'] },
@@ -153,9 +153,9 @@ describe('an approval', () => {
   const start = async (more: object = {}) => {
     const run = await scripted.run(
       { run: { requestedBy: 'alice' } as never, stages: one('a', approval(), 'b') },
-      { 'decide ok': asked(more) },
+      { 'decide ok': approvalRequest(more) },
     );
-    await shows(run, 'waiting for approval (0/');
+    await waitForStatusText(run, 'waiting for approval (0/');
     return run;
   };
   const ended = async (run: ScriptedRun) => {
@@ -166,14 +166,14 @@ describe('an approval', () => {
   it('waits for a quorum of distinct approvers, excluding the requester', async () => {
     const run = await start({ quorum: 2 });
     await answer(run, 'alice');
-    await shows(run, 'alice requested this execution and cannot approve it');
+    await waitForStatusText(run, 'alice requested this execution and cannot approve it');
     await answer(run, 'mallory', { groups: ['dev'] });
-    await shows(run, 'mallory is not among the approvers');
+    await waitForStatusText(run, 'mallory is not among the approvers');
     await answer(run, 'bob', { comment: 'fine', id: 'once' });
-    await shows(run, 'waiting for approval (1/2)');
+    await waitForStatusText(run, 'waiting for approval (1/2)');
     await answer(run, 'bob', { id: 'once' });
     await answer(run, 'bob');
-    await shows(run, 'bob has already answered');
+    await waitForStatusText(run, 'bob has already answered');
     expect(run.recording.events).not.toContain('start b');
     await answer(run, 'carol', { groups: ['ops'] });
     expect(await ended(run)).toMatchObject({
@@ -217,20 +217,23 @@ describe('an approval', () => {
   });
 
   it('ignores answers that were sent before it started waiting', async () => {
-    let goOn = (): void => undefined;
+    let release = (): void => undefined;
     const before = new Promise<object>((resolve) => {
-      goOn = () => {
+      release = () => {
         resolve({});
       };
     });
     const run = await scripted.run(
       { run: { requestedBy: 'alice' } as never, stages: one('a', approval()) },
-      { a: () => Promise.race([untilCancelled(), before]), 'decide ok': asked({ timeoutMs: 1500 }) },
+      {
+        a: () => Promise.race([untilCancelled(), before]),
+        'decide ok': approvalRequest({ timeoutMs: 1500 }),
+      },
     );
-    await shows(run, 'Running');
+    await waitForStatusText(run, 'Running');
     await answer(run, 'bob', { id: 'early' });
-    goOn();
-    await shows(run, 'waiting for approval (0/');
+    release();
+    await waitForStatusText(run, 'waiting for approval (0/');
     await answer(run, 'bob', { id: 'early' });
     expect(await ended(run)).toMatchObject({ phase: 'Failed', reason: 'ApprovalExpired' });
   });
@@ -247,32 +250,32 @@ describe('a nested plan', () => {
   const nested = (extra: Partial<ActionInput> = {}) =>
     action('sub', { type: 'Plan', step: { kind: 'plan' }, ...extra });
   const ref = (phase: string) => ({ name: 'child', uid: 'u', plan: 'inner', phase });
-  const waits = (phase: string) => ({ kind: 'waiting', ref: ref(phase), message: `child is ${phase}` });
-  const ends = (outcome: object) => ({ kind: 'ended', outcome });
-  const succeeded = ends({ phase: 'Succeeded', outputs: { planExecutionRef: ref('Succeeded') } });
+  const waiting = (phase: string) => ({ kind: 'waiting', ref: ref(phase), message: `child is ${phase}` });
+  const endedWith = (outcome: object) => ({ kind: 'ended', outcome });
+  const succeeded = endedWith({ phase: 'Succeeded', outputs: { planExecutionRef: ref('Succeeded') } });
   /** Answers polls in order and repeats the last answer. Polls that request a stop are answered from `stopped`. */
-  const looks = (answers: object[], stopped?: object[]) => {
+  const scriptPolls = (answers: object[], stopped?: object[]) => {
     const left = [...answers];
     const ending = [...(stopped ?? [])];
-    return (look: unknown) => {
-      const list = (look as NestedTask).stop === true && stopped !== undefined ? ending : left;
+    return (task: unknown) => {
+      const list = (task as NestedTask).stop === true && stopped !== undefined ? ending : left;
       const answer = list.length > 1 ? list.shift() : list[0];
       return Promise.resolve(answer as never);
     };
   };
-  const look = (run: ScriptedRun, part = 's0') =>
+  const signalRefresh = (run: ScriptedRun, part = 's0') =>
     scripted.signal(`${run.handle.workflowId}/${part}`, 'look', undefined);
 
   it('runs in order, appears in status and is polled on a refresh signal', async () => {
     const run = await scripted.run(
       { stages: one('a', nested(), 'b') },
-      { 'look sub': looks([waits('Pending'), waits('Running'), succeeded]) },
+      { 'look sub': scriptPolls([waiting('Pending'), waiting('Running'), succeeded]) },
     );
-    await shows(run, 'child is Pending');
+    await waitForStatusText(run, 'child is Pending');
     const began = Date.now();
-    await look(run);
-    await shows(run, 'child is Running');
-    await look(run);
+    await signalRefresh(run);
+    await waitForStatusText(run, 'child is Running');
+    await signalRefresh(run);
     const result = await run.result();
     // Without the signals, two polls would take twice the minimum interval of two seconds.
     expect(Date.now() - began).toBeLessThan(3900);
@@ -290,7 +293,7 @@ describe('a nested plan', () => {
   it('is polled periodically without a refresh signal', async () => {
     const run = await scripted.run(
       { stages: one(nested()) },
-      { 'look sub': looks([waits('Running'), succeeded]) },
+      { 'look sub': scriptPolls([waiting('Running'), succeeded]) },
     );
     expect((await run.result()).phase).toBe('Succeeded');
   });
@@ -298,21 +301,35 @@ describe('a nested plan', () => {
   it('fails the run when it fails', async () => {
     const run = await scripted.run(
       { stages: one(nested(), 'b') },
-      { 'look sub': looks([ends({ phase: 'Failed', reason: 'PlanBusy', message: 'busy', effect: 'None' })]) },
+      {
+        'look sub': scriptPolls([
+          endedWith({ phase: 'Failed', reason: 'PlanBusy', message: 'busy', effect: 'None' }),
+        ]),
+      },
     );
     expect(phasesOf((await run.result()).stages)).toEqual([
       'one=Failed(Failed:sub=Failed/PlanBusy,b=Skipped/FailFast)',
     ]);
   });
 
-  const cut = ends({ phase: 'Failed', reason: 'PlanCancelled', message: 'was cancelled', effect: 'Done' });
+  const cancelledChild = endedWith({
+    phase: 'Failed',
+    reason: 'PlanCancelled',
+    message: 'was cancelled',
+    effect: 'Done',
+  });
 
   it('is stopped by a cancel, and the run waits until it has ended [S3.58]', async () => {
     const run = await scripted.run(
       { stages: one(nested(), 'b') },
-      { 'look sub': looks([waits('Running')], [waits('Running'), waits('Running'), cut]) },
+      {
+        'look sub': scriptPolls(
+          [waiting('Running')],
+          [waiting('Running'), waiting('Running'), cancelledChild],
+        ),
+      },
     );
-    await shows(run, 'child is Running');
+    await waitForStatusText(run, 'child is Running');
     await run.handle.signal('cancel');
     const result = await run.result();
     expect(result.phase).toBe('Cancelled');
@@ -327,9 +344,9 @@ describe('a nested plan', () => {
   it('counts as succeeded if it succeeds just as the cancel arrives', async () => {
     const run = await scripted.run(
       { stages: one(nested(), 'b') },
-      { 'look sub': looks([waits('Running')], [succeeded]) },
+      { 'look sub': scriptPolls([waiting('Running')], [succeeded]) },
     );
-    await shows(run, 'child is Running');
+    await waitForStatusText(run, 'child is Running');
     await run.handle.signal('cancel');
     expect(phasesOf((await run.result()).stages)).toEqual([
       'one=Failed(Failed:sub=Succeeded,b=Skipped/Cancelled)',
@@ -339,7 +356,7 @@ describe('a nested plan', () => {
   it('is stopped when it times out', async () => {
     const run = await scripted.run(
       { stages: one(nested({ step: { kind: 'plan', timeoutMs: 1000 } })) },
-      { 'look sub': looks([waits('Running')], [cut]) },
+      { 'look sub': scriptPolls([waiting('Running')], [cancelledChild]) },
     );
     const [status] = (await run.result()).stages[0]?.workflowExecutions?.[0]?.actionStatuses ?? [];
     expect(status).toMatchObject({
@@ -359,7 +376,7 @@ describe('a nested plan', () => {
           workflows: [workflow([nested()]), workflow(['bad'])],
         }),
       },
-      { 'look sub': looks([waits('Running')], [cut]), bad: { phase: 'Failed' } },
+      { 'look sub': scriptPolls([waiting('Running')], [cancelledChild]), bad: { phase: 'Failed' } },
     );
     expect(phasesOf((await run.result()).stages)[0]).toContain('sub=Failed/StageFailed');
   });
@@ -372,11 +389,11 @@ describe('a nested plan', () => {
         'look sub': (task) => {
           const { force } = task as unknown as NestedTask;
           if (force === true) forced += 1;
-          return Promise.resolve((force === true ? cut : waits('Running')) as never);
+          return Promise.resolve((force === true ? cancelledChild : waiting('Running')) as never);
         },
       },
     );
-    await shows(run, 'child is Running');
+    await waitForStatusText(run, 'child is Running');
     await run.handle.cancel();
     await until(run, 'look sub stop');
     expect(forced).toBe(0);
@@ -388,9 +405,9 @@ describe('a nested plan', () => {
   it('continues after a cancel if it is not interruptible', async () => {
     const run = await scripted.run(
       { stages: one(nested({ interruptible: false }), 'b') },
-      { 'look sub': looks([waits('Running'), succeeded], [cut]) },
+      { 'look sub': scriptPolls([waiting('Running'), succeeded], [cancelledChild]) },
     );
-    await shows(run, 'child is Running');
+    await waitForStatusText(run, 'child is Running');
     await run.handle.signal('cancel');
     expect(phasesOf((await run.result()).stages)).toEqual([
       'one=Failed(Failed:sub=Succeeded,b=Skipped/Cancelled)',
@@ -398,8 +415,8 @@ describe('a nested plan', () => {
   });
 
   /** Runs the stages with a nested plan that succeeds, then starts a Revert of that run. */
-  async function reverted(list: StageInput[], script: Script, more: Partial<RunInput> = {}) {
-    const target = await scripted.run({ stages: list }, { 'look sub': looks([succeeded]) });
+  async function startRevert(list: StageInput[], script: Script, more: Partial<RunInput> = {}) {
+    const target = await scripted.run({ stages: list }, { 'look sub': scriptPolls([succeeded]) });
     const { stages: statuses } = await target.result();
     const undo = planUndo({ stages: list, statuses, undone: [] });
     return scripted.run(
@@ -416,7 +433,11 @@ describe('a nested plan', () => {
   it('is undone within its own timeout or the undo timeout, whichever is longer [S3.58] [S5.55]', async () => {
     const bounds = { undoStepMs: 1000, settleMs: 60_000, pauseReminderMs: 500 };
     const list = one(nested({ step: { kind: 'plan', timeoutMs: 500 } }));
-    const run = await reverted(list, { 'look undo sub': looks([waits('Running')], [cut]) }, { bounds });
+    const run = await startRevert(
+      list,
+      { 'look undo sub': scriptPolls([waiting('Running')], [cancelledChild]) },
+      { bounds },
+    );
     const result = await run.result();
     expect(result.phase).toBe('Failed');
     expect(result.stages[0]?.workflowExecutions?.[0]?.actionStatuses?.[0]).toMatchObject({
@@ -427,16 +448,20 @@ describe('a nested plan', () => {
   });
 
   it('that is being undone is stopped by a cancel', async () => {
-    const run = await reverted(one(nested()), { 'look undo sub': looks([waits('Running')], [cut]) });
-    await shows(run, 'child is Running');
+    const run = await startRevert(one(nested()), {
+      'look undo sub': scriptPolls([waiting('Running')], [cancelledChild]),
+    });
+    await waitForStatusText(run, 'child is Running');
     await run.handle.signal('cancel');
     expect((await run.result()).phase).toBe('Cancelled');
   });
 
   it("is undone in order, appears in status meanwhile and is not limited by the action's shorter timeout", async () => {
     const list = one('a', nested({ step: { kind: 'plan', timeoutMs: 500 } }), action('z', { type: 'Job' }));
-    const run = await reverted(list, { 'look undo sub': looks([waits('Running'), succeeded], [cut]) });
-    await shows(run, 'child is Running');
+    const run = await startRevert(list, {
+      'look undo sub': scriptPolls([waiting('Running'), succeeded], [cancelledChild]),
+    });
+    await waitForStatusText(run, 'child is Running');
     const result = await run.result();
     expect(result.phase).toBe('Succeeded');
     expect(run.recording.events).toEqual([

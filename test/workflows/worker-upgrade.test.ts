@@ -10,7 +10,7 @@ import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import { startReplica } from '../bridge/replica.js';
 import type { Replica } from '../bridge/replica.js';
 import { drover } from '../support/drover.js';
-import { heal, kill, mend } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { actionAt, condition, http, openStack, unique } from '../support/stack.js';
@@ -29,7 +29,7 @@ beforeAll(async () => {
     mkdtemp(join(tmpdir(), 'drover-upgrade-')),
   ]);
 });
-afterEach(mend);
+afterEach(repairStack);
 afterAll(async () => {
   await recorder.close();
   await replica.stop();
@@ -38,7 +38,7 @@ afterAll(async () => {
 });
 
 /** Replaces one match in `text`, and fails if there is none. */
-function change(text: string, from: RegExp, to: string): string {
+function replaceOnce(text: string, from: RegExp, to: string): string {
   const changed = text.replace(from, to);
   expect(changed).not.toBe(text);
   return changed;
@@ -49,12 +49,12 @@ async function upgrade(buildId: string, edit: (code: string) => string): Promise
   const path = join(folder, `${buildId}.js`);
   await writeFile(path, edit(await readFile('dist/workflow-bundle.js', 'utf8')));
   await kill('worker');
-  await heal({}, { DROVER_WORKFLOW_BUNDLE: path, DROVER_BUILD_ID: buildId });
+  await restartDeadComponents({}, { DROVER_WORKFLOW_BUNDLE: path, DROVER_BUILD_ID: buildId });
 }
 
 /** Adds a step at the start of each stage, guarded so that stages in progress skip it. */
 const guarded = (code: string): string =>
-  change(
+  replaceOnce(
     code,
     /(async function drStage\(input\) \{)([^]*?)(_temporalio_workflow__WEBPACK_IMPORTED_MODULE_\d+__)/,
     "$1 if ((0,$3.patched)('upgraded')) await (0,$3.sleep)(20);$2$3",
@@ -62,7 +62,7 @@ const guarded = (code: string): string =>
 
 /** Changes the activity for HTTP actions without a guard, so histories that started one no longer replay. */
 const unguarded = (code: string): string =>
-  change(code, /isAcronym \? type\.toLowerCase\(\)/, "isAcronym ? 'notify'");
+  replaceOnce(code, /isAcronym \? type\.toLowerCase\(\)/, "isAcronym ? 'notify'");
 
 const wait: Action = { name: 'wait', type: 'Wait', wait: { duration: '5s' } };
 const progressing = (execution: DRPlanExecution) => condition(execution, 'Progressing');
@@ -75,25 +75,33 @@ describe('a worker upgrade during runs', () => {
     'does not affect a run if the change is guarded, and otherwise requires --terminate [S5.51] [S5.59] [S6.21]',
     { tags: ['nightly'] },
     async () => {
-      const [torn, whole] = [unique('torn'), unique('whole')];
-      await stack.workflow(`${torn}-call`, {
+      const [brokenPlan, intactPlan] = [unique('torn'), unique('whole')];
+      await stack.workflow(`${brokenPlan}-call`, {
         actions: [
-          http('done', `${recorder.url}/${torn}/done`),
-          http('hang', `${recorder.url}/${torn}/hang?delay=900000`, { timeout: '20m' }),
+          http('done', `${recorder.url}/${brokenPlan}/done`),
+          http('hang', `${recorder.url}/${brokenPlan}/hang?delay=900000`, { timeout: '20m' }),
         ],
       });
-      await stack.workflow(`${torn}-wait`, { actions: [wait, http('late', `${recorder.url}/${torn}/late`)] });
-      await stack.plan(torn, {
+      await stack.workflow(`${brokenPlan}-wait`, {
+        actions: [wait, http('late', `${recorder.url}/${brokenPlan}/late`)],
+      });
+      await stack.plan(brokenPlan, {
         stages: [
           {
             name: 'only',
             parallel: true,
-            workflows: [{ workflowRef: { name: `${torn}-call` } }, { workflowRef: { name: `${torn}-wait` } }],
+            workflows: [
+              { workflowRef: { name: `${brokenPlan}-call` } },
+              { workflowRef: { name: `${brokenPlan}-wait` } },
+            ],
           },
         ],
       });
-      await stack.simplePlan(whole, [wait, http('after', `${recorder.url}/${whole}/after`)]);
-      const [incompatible, patched] = await Promise.all([stack.execute(torn), stack.execute(whole)]);
+      await stack.simplePlan(intactPlan, [wait, http('after', `${recorder.url}/${intactPlan}/after`)]);
+      const [incompatible, patched] = await Promise.all([
+        stack.execute(brokenPlan),
+        stack.execute(intactPlan),
+      ]);
       await Promise.all([
         stack.until(incompatible, (now) => actionAt(now, 0, 0, 1)?.phase === 'Running'),
         stack.until(patched, (now) => actionAt(now, 0, 0, 0)?.phase === 'Running'),
@@ -137,17 +145,17 @@ describe('a worker upgrade during runs', () => {
         reason: 'Interrupted',
         effect: 'Unknown',
       });
-      expect(recorder.of(`/${torn}/hang`).every(({ aborted }) => aborted)).toBe(true);
-      expect(recorder.of(`/${torn}/late`)).toEqual([]);
+      expect(recorder.of(`/${brokenPlan}/hang`).every(({ aborted }) => aborted)).toBe(true);
+      expect(recorder.of(`/${brokenPlan}/late`)).toEqual([]);
       const runId = workflowIdOf(ended);
       expect(await Promise.all([runId, `${runId}/s0`, `${runId}/s0/settle`].map(stateOf))).toEqual([
         'TERMINATED',
         'TERMINATED',
         'COMPLETED',
       ]);
-      expect((await stack.getPlan(torn)).status?.currentExecution).toBeUndefined();
+      expect((await stack.getPlan(brokenPlan)).status?.currentExecution).toBeUndefined();
       // The plan runs again, on the new code.
-      expect((await stack.ended(await stack.execute(whole, { rerun: 'Allowed' }))).status?.phase).toBe(
+      expect((await stack.ended(await stack.execute(intactPlan, { rerun: 'Allowed' }))).status?.phase).toBe(
         'Succeeded',
       );
     },

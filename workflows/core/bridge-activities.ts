@@ -1,7 +1,7 @@
 import { ActivityCancellationType, proxyActivities } from '@temporalio/workflow';
 import type { ActivityInterfaceFor } from '@temporalio/workflow';
 import { taskQueues } from './contract.js';
-import { cutSummary } from './text.js';
+import { truncateSummary } from './text.js';
 
 /**
  * Returns a proxy for the bridge's activities in one cluster. They are short and are retried forever. While the bridge
@@ -22,6 +22,6 @@ export function bridgeActivities<Activities>(
     heartbeatTimeout: '8s',
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: { initialInterval: '200ms', backoffCoefficient: 2, maximumInterval: '5s' },
-    summary: cutSummary(summary),
+    summary: truncateSummary(summary),
   });
 }

@@ -48,7 +48,7 @@ export function listenForCancel(
     onCancel(state);
   };
   setHandler(cancelSignal, (argument) => {
-    accept(readRequest(argument), 'Signal');
+    accept(parseCancelRequest(argument), 'Signal');
   });
   root.cancelRequested.catch(() => {
     accept({}, 'CancelRequest');
@@ -59,7 +59,7 @@ export function listenForCancel(
 const VIA = ['Annotation', 'Signal', 'CancelRequest', 'Delete'] as const;
 
 /** Parses whatever a user passed to `--input`. A malformed argument never causes a cancel to be rejected. */
-export function readRequest(argument: unknown): CancelRequest {
+export function parseCancelRequest(argument: unknown): CancelRequest {
   if (typeof argument === 'string') return argument === '' ? {} : { reason: argument };
   if (typeof argument !== 'object' || argument === null) return {};
   const { reason, requestedBy, via, force } = argument as Record<string, unknown>;

@@ -68,7 +68,7 @@ export type EntityEnd =
   | { kind: 'ended'; reason: string; message: string };
 
 /** The payload of an entity's envelope: its content and its identity. */
-export interface EntitySaid<U = unknown> {
+export interface EntityMessage<U = unknown> {
   entity: EntityIdentity;
   content: U;
   /** Status updates to write first, oldest first. Each is a separate write. */
@@ -87,11 +87,11 @@ export interface RecordUpdate<U = unknown> {
 /** The bridge's activities for entities of all kinds. */
 export interface EntityBridgeActivities {
   /** Merges progress into status. The workflow does not wait for it, and a newer update supersedes a delayed one. */
-  mirror: (said: MirrorEnvelope<EntitySaid>) => Promise<MirrorPace | undefined>;
+  mirror: (envelope: MirrorEnvelope<EntityMessage>) => Promise<MirrorPace | undefined>;
   /** Writes metadata and status. */
-  record: (said: MirrorEnvelope<EntitySaid<RecordUpdate>>) => Promise<void>;
+  record: (envelope: MirrorEnvelope<EntityMessage<RecordUpdate>>) => Promise<void>;
   /** Removes the finalizer after cleanup is complete. */
-  release: (said: MirrorEnvelope<EntitySaid<null>>) => Promise<void>;
+  release: (envelope: MirrorEnvelope<EntityMessage<null>>) => Promise<void>;
 }
 
 /** The worker's activities for entities of all kinds. */
@@ -99,9 +99,12 @@ export interface EntityActivities {
   /**
    * Verifies that the bridge sealed a desired state. It is a local activity, so only a worker can supply the result.
    */
-  vouchDesired: (task: { entity: EntityIdentity; desired: Desired }) => Promise<VouchResult>;
+  vouchDesired: (task: { entity: EntityIdentity; desired: Desired }) => Promise<EntityVerificationResult>;
   /** Verifies that the bridge sealed a retirement. */
-  vouchRetirement: (task: { entity: EntityIdentity; retire: Retirement }) => Promise<VouchResult>;
+  vouchRetirement: (task: {
+    entity: EntityIdentity;
+    retire: Retirement;
+  }) => Promise<EntityVerificationResult>;
 }
 
-export type VouchResult = { kind: 'vouched' } | { kind: 'refused'; message: string };
+export type EntityVerificationResult = { kind: 'vouched' } | { kind: 'refused'; message: string };

@@ -10,7 +10,7 @@ import type { TraceContext } from '../../api/core/trace-context.js';
 const HEADER = '_tracer-data';
 
 /** Returns the trace context in the headers, if any. It never throws, because headers are untrusted. */
-export function traceOf(headers: Headers): TraceContext | undefined {
+export function readTraceHeader(headers: Headers): TraceContext | undefined {
   const payload = headers[HEADER];
   if (payload === undefined) return undefined;
   try {

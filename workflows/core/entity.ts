@@ -20,7 +20,7 @@ import type {
   EntityBridgeActivities,
   EntityIdentity,
   EntityInput,
-  EntitySaid,
+  EntityMessage,
   RecordUpdate,
   Retirement,
 } from './contract-entity.js';
@@ -40,11 +40,11 @@ export interface Entity<S, C, U> {
    *   change can be missed.
    * @param also an additional, kind-specific condition that ends the wait
    */
-  news: (ms: number | undefined, also?: () => boolean) => Promise<void>;
+  waitForChange: (ms: number | undefined, also?: () => boolean) => Promise<void>;
   /** Clears pending refresh signals. Call it before reading the cluster. */
-  forgetLooks: () => void;
+  clearRefreshSignals: () => void;
   /** Builds an envelope for a kind-specific bridge activity. `earlier` lists status updates to write first. */
-  say: <T>(content: T, earlier?: readonly U[]) => MirrorEnvelope<EntitySaid<T>>;
+  buildEnvelope: <T>(content: T, earlier?: readonly U[]) => MirrorEnvelope<EntityMessage<T>>;
   /** Schedules a status update. */
   touch: () => void;
   /** Writes metadata and status, and resolves once they are written. */
@@ -52,9 +52,9 @@ export interface Entity<S, C, U> {
   /** Removes the finalizer. This is the last step of a retirement. */
   release: () => Promise<void>;
   /** Whether the history is long enough to continue as new. */
-  isLong: () => boolean;
+  isHistoryLong: () => boolean;
   /** Continues as new with the state that the next run needs. Never returns. */
-  carryOn: (state: C) => Promise<never>;
+  continueAsNew: (state: C) => Promise<never>;
 }
 
 export interface EntitySetup<U> {
@@ -65,13 +65,13 @@ export interface EntitySetup<U> {
   maxEvents?: number;
 }
 
-const SPEAKER = 'entity';
+const SOURCE = 'entity';
 
 /**
  * Initializes an entity's workflow: verifies its input, registers signal handlers and starts the mirror. Call it once,
  * before anything else.
  *
- * @throws ApplicationFailure `NotSealed`, which fails the workflow, if the bridge did not start it
+ * @throws ApplicationFailure `PlacementSealRejection`, which fails the workflow, if the bridge did not start it
  */
 export async function openEntity<S, C, U>(
   input: EntityInput<S, C>,
@@ -79,47 +79,47 @@ export async function openEntity<S, C, U>(
 ): Promise<Entity<S, C, U>> {
   const { entity, carried } = input;
   const bridge = bridgeActivities<EntityBridgeActivities>(entity, 'status');
-  const inbox = listen(input);
-  const isVouched =
+  const inbox = listenForSignals(input);
+  const isVerified =
     // Carried state is valid only if it comes from a previous run through continue-as-new.
     (carried === undefined) === (workflowInfo().continuedFromExecutionRunId === undefined) &&
-    (await vouch(entity, { desired: input.desired })) &&
-    (input.retire === undefined || (await vouch(entity, { retire: input.retire })));
-  if (!isVouched)
+    (await verifySealed(entity, { desired: input.desired })) &&
+    (input.retire === undefined || (await verifySealed(entity, { retire: input.retire })));
+  if (!isVerified)
     throw ApplicationFailure.nonRetryable(`nobody vouches for ${entity.workflowId}`, 'NotSealed');
   let last = carried?.sequence ?? 0;
   // Sequence numbers follow the clock, so that after a reset they are still higher than any already in status.
   const next = (): number => (last = Math.max(last + 1, Date.now()));
-  const say = <T>(content: T, updates: readonly U[] = []): MirrorEnvelope<EntitySaid<T>> => {
+  const buildEnvelope = <T>(content: T, updates: readonly U[] = []): MirrorEnvelope<EntityMessage<T>> => {
     const { kind, namespace, name, uid, epoch } = entity;
     const earlier = updates.map((update) => ({ sequence: next(), update }));
     const update = { entity, content, ...(earlier.length > 0 && { earlier }) };
-    return { kind, object: { namespace, name, uid }, epoch, speaker: SPEAKER, sequence: next(), update };
+    return { kind, object: { namespace, name, uid }, epoch, speaker: SOURCE, sequence: next(), update };
   };
   // Do nothing until the bridge has recorded the epoch. An unauthorized copy of the workflow fails here, even if it was
   // continued as new from another unauthorized workflow.
-  await bridge.record(say({}));
+  await bridge.record(buildEnvelope({}));
   const mirror = startMirror<U>({
     options: setup.mirror,
     collect: setup.collect,
-    send: (content) => bridge.mirror(say(content)),
+    send: (content) => bridge.mirror(buildEnvelope(content)),
   });
   return {
     identity: entity,
     desired: inbox.desired,
     retiring: inbox.retiring,
-    news: inbox.news,
-    forgetLooks: inbox.forgetLooks,
-    say,
+    waitForChange: inbox.waitForChange,
+    clearRefreshSignals: inbox.clearRefreshSignals,
+    buildEnvelope,
     touch: mirror.touch,
     // Run exclusively: if a mirror update overtook this one, the bridge would drop this one as stale.
-    record: (update) => mirror.alone(() => bridge.record(say(update))),
-    release: () => mirror.alone(() => bridge.release(say(null))),
-    isLong() {
+    record: (update) => mirror.runExclusive(() => bridge.record(buildEnvelope(update))),
+    release: () => mirror.runExclusive(() => bridge.release(buildEnvelope(null))),
+    isHistoryLong() {
       const { historyLength, continueAsNewSuggested } = workflowInfo();
       return setup.maxEvents === undefined ? continueAsNewSuggested : historyLength > setup.maxEvents;
     },
-    async carryOn(state) {
+    async continueAsNew(state) {
       // Unsent updates and signals that are still being handled would be lost when this run ends.
       await mirror.finish();
       await condition(allHandlersFinished);
@@ -128,7 +128,7 @@ export async function openEntity<S, C, U>(
         entity,
         desired: inbox.desired(),
         ...(retire !== undefined && { retire }),
-        carried: { sequence: last, state, ...(inbox.hasNews() && { news: true as const }) },
+        carried: { sequence: last, state, ...(inbox.hasPendingChange() && { news: true as const }) },
       });
     },
   };
@@ -138,52 +138,53 @@ export async function openEntity<S, C, U>(
  * Registers the signal handlers. Any Temporal client can send any payload, so a payload is accepted only after its seal
  * is verified.
  */
-function listen<S>(input: EntityInput<S>) {
+function listenForSignals<S>(input: EntityInput<S>) {
   const { entity } = input;
   let desired = input.desired;
   let retire = input.retire;
   let arrived = input.carried?.news === true ? 1 : 0;
   let seen = 0;
-  let hasLook = false;
-  setHandler(defineSignal<[unknown]>(ENTITY_SIGNALS.desired), async (said) => {
-    if (!isObject(said) || typeof said.generation !== 'number') return;
-    const wanted = said as unknown as Desired<S>;
+  let isRefreshPending = false;
+  setHandler(defineSignal<[unknown]>(ENTITY_SIGNALS.desired), async (payload) => {
+    if (!isObject(payload) || typeof payload.generation !== 'number') return;
+    const received = payload as unknown as Desired<S>;
     // Signals can be duplicated or arrive out of order.
-    if (wanted.generation <= desired.generation || !(await vouch(entity, { desired: wanted }))) return;
-    if (wanted.generation <= desired.generation) return;
-    desired = wanted;
+    if (received.generation <= desired.generation || !(await verifySealed(entity, { desired: received })))
+      return;
+    if (received.generation <= desired.generation) return;
+    desired = received;
     arrived += 1;
   });
-  setHandler(defineSignal<[unknown]>(ENTITY_SIGNALS.retire), async (said) => {
-    if (!isObject(said) || retire !== undefined) return;
-    const wanted = said as unknown as Retirement;
-    if (!(await vouch(entity, { retire: wanted }))) return;
-    retire ??= wanted;
+  setHandler(defineSignal<[unknown]>(ENTITY_SIGNALS.retire), async (payload) => {
+    if (!isObject(payload) || retire !== undefined) return;
+    const received = payload as unknown as Retirement;
+    if (!(await verifySealed(entity, { retire: received }))) return;
+    retire ??= received;
     arrived += 1;
   });
   setHandler(defineSignal(ENTITY_SIGNALS.look), () => {
-    hasLook = true;
+    isRefreshPending = true;
   });
   return {
     desired: () => desired,
     retiring: () => retire,
-    hasNews: () => arrived > seen || hasLook,
-    forgetLooks: () => {
-      hasLook = false;
+    hasPendingChange: () => arrived > seen || isRefreshPending,
+    clearRefreshSignals: () => {
+      isRefreshPending = false;
     },
-    news: async (ms: number | undefined, also?: () => boolean) => {
-      const isNew = (): boolean => arrived > seen || hasLook || also?.() === true;
+    waitForChange: async (ms: number | undefined, also?: () => boolean) => {
+      const isNew = (): boolean => arrived > seen || isRefreshPending || also?.() === true;
       if (ms === undefined) await condition(isNew);
       else await condition(isNew, ms);
       seen = arrived;
-      hasLook = false;
+      isRefreshPending = false;
     },
   };
 }
 
-async function vouch(
+async function verifySealed(
   entity: EntityIdentity,
-  said: { desired: Desired } | { retire: Retirement },
+  payload: { desired: Desired } | { retire: Retirement },
 ): Promise<boolean> {
   const { vouchDesired, vouchRetirement } = proxyLocalActivities<EntityActivities>({
     startToCloseTimeout: '10s',
@@ -192,7 +193,7 @@ async function vouch(
   });
   // An entity can outlive a cancel, and signal handlers run in the canceled scope.
   const found = await CancellationScope.nonCancellable(() =>
-    'desired' in said ? vouchDesired({ entity, ...said }) : vouchRetirement({ entity, ...said }),
+    'desired' in payload ? vouchDesired({ entity, ...payload }) : vouchRetirement({ entity, ...payload }),
   );
   return found.kind === 'vouched';
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { inLanes, runInTurn } from './lanes.js';
-import type { Turn } from './lanes.js';
+import { forEachConcurrently, runWhenReady } from './lanes.js';
+import type { ScheduleDecision } from './lanes.js';
 
 /** Creates work items that the test finishes or fails explicitly. */
 function createWork() {
@@ -31,7 +31,7 @@ function createWork() {
 describe('forEachConcurrently', () => {
   it('starts items in order, up to the concurrency limit', async () => {
     const work = createWork();
-    const all = inLanes([0, 1, 2, 3], 2, work.body);
+    const all = forEachConcurrently([0, 1, 2, 3], 2, work.body);
     expect(work.running()).toEqual([0, 1]);
     await work.end(1);
     expect(work.running()).toEqual([0, 2]);
@@ -43,9 +43,9 @@ describe('forEachConcurrently', () => {
   });
 
   it('handles an empty list and a limit above the number of items', async () => {
-    await inLanes([], 5, () => Promise.reject(new Error('nothing was to be done')));
+    await forEachConcurrently([], 5, () => Promise.reject(new Error('nothing was to be done')));
     const work = createWork();
-    const all = inLanes([0], 5, work.body);
+    const all = forEachConcurrently([0], 5, work.body);
     expect(work.running()).toEqual([0]);
     await work.end(0);
     await all;
@@ -53,7 +53,7 @@ describe('forEachConcurrently', () => {
 
   it('rejects when one item does', async () => {
     const work = createWork();
-    const all = inLanes([0, 1], 1, work.body);
+    const all = forEachConcurrently([0, 1], 1, work.body);
     const seen = expect(all).rejects.toThrow('0 broke');
     await work.fail(0);
     await seen;
@@ -74,16 +74,16 @@ describe('runWhenReady', () => {
       if (item !== undefined) item.phase = phase;
     };
     let rounds = 0;
-    const judge = (index: number): Turn => {
+    const decide = (index: number): ScheduleDecision => {
       if (stopped?.() === true || index === refused) return { reason: 'Stopped', message: 'stopped' };
       const phases = (needs[index] ?? []).map((need) => items[need]?.phase);
       if (phases.includes('Skipped')) return { reason: 'DependencyFailed', message: 'a need was skipped' };
       return phases.every((phase) => phase === 'Succeeded') ? 'start' : 'wait';
     };
-    const done = runInTurn({
+    const done = runWhenReady({
       items,
       limit,
-      judge: () => judge,
+      createDecider: () => decide,
       start: async (index) => {
         set(index, 'Running');
         await work.body(index);

@@ -1,23 +1,23 @@
 import type { Cause } from './outcome.js';
 
 /** Runs `body` for each item in order, at most `limit` at a time. Rejects if any call rejects. */
-export async function inLanes<Item>(
+export async function forEachConcurrently<Item>(
   items: readonly Item[],
   limit: number,
   body: (item: Item) => Promise<void>,
 ): Promise<void> {
   const queue = items.values();
-  const lane = async (): Promise<void> => {
+  const runSlot = async (): Promise<void> => {
     // All slots share one iterator.
     for (const item of queue) await body(item);
   };
-  await Promise.all(Array.from({ length: Math.min(limit, items.length) }, lane));
+  await Promise.all(Array.from({ length: Math.min(limit, items.length) }, runSlot));
 }
 
 /** The decision for a pending item: start it when a slot is free, keep waiting, or skip it with a cause. */
-export type Turn = 'start' | 'wait' | Cause;
+export type ScheduleDecision = 'start' | 'wait' | Cause;
 
-export interface Turns {
+export interface SchedulerOptions {
   /**
    * The items in list order. Only Pending items are considered, so `start` and `skip` must change the phase
    * synchronously.
@@ -26,7 +26,7 @@ export interface Turns {
   /** Maximum number of items that run concurrently. */
   limit: number;
   /** Called before each pass over the items. It returns the function that decides on each item during that pass. */
-  judge: () => (index: number) => Turn;
+  createDecider: () => (index: number) => ScheduleDecision;
   start: (index: number) => Promise<void>;
   skip: (index: number, cause: Cause) => void;
   /** Called after an item ends, before the next pass. */
@@ -37,22 +37,29 @@ export interface Turns {
  * Starts items as they become ready and slots become free, until none is running and none can start. `createDecider`
  * determines what waits and when to stop. To stop, it returns a cause for every remaining item.
  */
-export async function runInTurn({ items, limit, judge, start, skip, ended }: Turns): Promise<void> {
+export async function runWhenReady({
+  items,
+  limit,
+  createDecider,
+  start,
+  skip,
+  ended,
+}: SchedulerOptions): Promise<void> {
   const running = new Map<number, Promise<void>>();
   for (;;) {
     let skipped = false;
-    const turnOf = judge();
+    const decideItem = createDecider();
     for (const [index, item] of items.entries()) {
       if (item.phase !== 'Pending') continue;
-      const turn = turnOf(index);
-      if (turn === 'wait' || (turn === 'start' && running.size >= limit)) continue;
-      if (turn === 'start') {
+      const decision = decideItem(index);
+      if (decision === 'wait' || (decision === 'start' && running.size >= limit)) continue;
+      if (decision === 'start') {
         running.set(
           index,
           start(index).finally(() => running.delete(index)),
         );
       } else {
-        skip(index, turn);
+        skip(index, decision);
         skipped = true;
       }
     }

@@ -10,7 +10,7 @@ export interface Mirror<Content, Options extends MirrorOptions = MirrorOptions> 
    */
   flush: (content: Content) => Promise<void>;
   /** Runs another status write, and sends no update until it ends. */
-  alone: <T>(work: () => Promise<T>) => Promise<T>;
+  runExclusive: <T>(work: () => Promise<T>) => Promise<T>;
   /** Sends pending changes, waits until they are in status and stops the mirror. */
   finish: () => Promise<void>;
   /** Stops the mirror without waiting for an update in flight. */
@@ -20,7 +20,7 @@ export interface Mirror<Content, Options extends MirrorOptions = MirrorOptions> 
   /** The options with the bridge's current pace, to pass to child workflows. */
   options: () => Options;
   /** Adopts the pace that the bridge requested from a child workflow. */
-  follow: (pace: MirrorPace) => void;
+  setPace: (pace: MirrorPace) => void;
 }
 
 export interface MirrorSetup<Content, Options extends MirrorOptions = MirrorOptions> {
@@ -50,15 +50,15 @@ export interface MirrorSetup<Content, Options extends MirrorOptions = MirrorOpti
 export function startMirror<Content, Options extends MirrorOptions = MirrorOptions>(
   setup: MirrorSetup<Content, Options>,
 ): Mirror<Content, Options> {
-  const begun = Date.now();
+  const startedAt = Date.now();
   let options = setup.options;
   let sequence = 0;
   let dirty = false;
   let closed = false;
   let busy = false;
   /** The number of callers that hold or await the mutex, and whether it is held. */
-  let held = 0;
-  let taken = false;
+  let lockUsers = 0;
+  let isLocked = false;
 
   async function send(content: Content): Promise<void> {
     sequence += 1;
@@ -73,7 +73,9 @@ export function startMirror<Content, Options extends MirrorOptions = MirrorOptio
   function waitMs(last: number | undefined): number {
     const { debounceMs, intervalMs, pace } = options;
     const earliest =
-      last === undefined ? begun + (pace?.beginMs ?? 0) : last + Math.max(intervalMs, pace?.intervalMs ?? 0);
+      last === undefined
+        ? startedAt + (pace?.beginMs ?? 0)
+        : last + Math.max(intervalMs, pace?.intervalMs ?? 0);
     return Math.max(debounceMs, earliest - Date.now());
   }
 
@@ -85,7 +87,7 @@ export function startMirror<Content, Options extends MirrorOptions = MirrorOptio
       await condition(() => closed, waitMs(last), { summary: 'gather changes' });
       if (closed) return;
       // Await only if the mutex is in use, because recorded histories have no await here.
-      while (held > 0) await condition(() => held === 0);
+      while (lockUsers > 0) await condition(() => lockUsers === 0);
       if (closed) return;
       last = Date.now();
       dirty = false;
@@ -106,20 +108,20 @@ export function startMirror<Content, Options extends MirrorOptions = MirrorOptio
       await condition(() => !busy);
       await send(content);
     },
-    async alone(work) {
-      held += 1;
+    async runExclusive(work) {
+      lockUsers += 1;
       // Check again after waking, because waiters whose conditions become true together all resume.
-      while (busy || taken) await condition(() => !busy && !taken);
-      taken = true;
+      while (busy || isLocked) await condition(() => !busy && !isLocked);
+      isLocked = true;
       try {
         return await work();
       } finally {
-        taken = false;
-        held -= 1;
+        isLocked = false;
+        lockUsers -= 1;
       }
     },
     async finish() {
-      while (busy || held > 0) await condition(() => !busy && held === 0);
+      while (busy || lockUsers > 0) await condition(() => !busy && lockUsers === 0);
       closed = true;
       const content = dirty ? setup.collect() : undefined;
       if (content !== undefined) await send(content);
@@ -132,7 +134,7 @@ export function startMirror<Content, Options extends MirrorOptions = MirrorOptio
       return sequence;
     },
     options: () => options,
-    follow: (pace) => {
+    setPace: (pace) => {
       options = { ...options, pace };
     },
   };

@@ -2,10 +2,10 @@ import { defineSignal, setHandler } from '@temporalio/workflow';
 import { SIGNALS } from './contract.js';
 
 /** The refresh signal, named `look`: something that the workflow waits for changed. */
-export const lookSignal = defineSignal(SIGNALS.look);
+export const refreshSignal = defineSignal(SIGNALS.look);
 
 /** Tracks the signals that tell a waiting workflow to poll early. */
-export interface Nudges {
+export interface RefreshSignals {
   /** The number of refreshes requested so far. */
   count: () => number;
   /** Whether a cancel was forced. */
@@ -15,9 +15,9 @@ export interface Nudges {
 }
 
 /** Handles the refresh signal. It is only a hint: the next regular poll finds any missed change. */
-export function createNudges(): Nudges {
+export function listenForRefresh(): RefreshSignals {
   const state = { count: 0, forced: false };
-  setHandler(lookSignal, () => {
+  setHandler(refreshSignal, () => {
     state.count += 1;
   });
   return {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { skip, strongest, writeOutcome } from './outcome.js';
+import { markSkipped, combineEffects, writeOutcome } from './outcome.js';
 import type { EffectStatus } from './outcome.js';
 
 const counts = { round: 1, retryCount: 2 };
@@ -42,14 +42,14 @@ it.each([
 );
 
 it('takes the strongest of several effects', () => {
-  expect(strongest([])).toBe('None');
-  expect(strongest(['None', 'Unknown'])).toBe('Unknown');
-  expect(strongest(['Unknown', 'Done', 'None'])).toBe('Done');
+  expect(combineEffects([])).toBe('None');
+  expect(combineEffects(['None', 'Unknown'])).toBe('Unknown');
+  expect(combineEffects(['Unknown', 'Done', 'None'])).toBe('Done');
 });
 
 it('marks an item that never started as skipped', () => {
   const status: EffectStatus = { phase: 'Pending' };
-  skip(status, { reason: 'FailFast', message: 'another failed' });
+  markSkipped(status, { reason: 'FailFast', message: 'another failed' });
   expect(status).toMatchObject({ phase: 'Skipped', reason: 'FailFast', message: 'another failed' });
   expect(status.completionTime).toBeDefined();
 });

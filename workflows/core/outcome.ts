@@ -25,7 +25,7 @@ export interface EffectStatus extends ItemStatus {
 }
 
 /** The outcome of an item that has a side effect. */
-export type Ended = { message?: string; round: number; retryCount: number } & (
+export type EffectOutcome = { message?: string; round: number; retryCount: number } & (
   | { phase: 'Succeeded' }
   | { phase: 'Skipped'; reason: string }
   | { phase: 'Failed'; reason: string; effect: Effect }
@@ -34,7 +34,7 @@ export type Ended = { message?: string; round: number; retryCount: number } & (
 /** The time of the current workflow task, in RFC 3339 with milliseconds. */
 export const now = (): string => new Date().toISOString();
 
-export function skip(item: ItemStatus, { reason, message }: Cause): void {
+export function markSkipped(item: ItemStatus, { reason, message }: Cause): void {
   item.phase = 'Skipped';
   item.reason = reason;
   item.message = message;
@@ -42,7 +42,7 @@ export function skip(item: ItemStatus, { reason, message }: Cause): void {
 }
 
 /** Writes an outcome to a status, clearing the previous reason and message. */
-export function writeOutcome(status: EffectStatus, outcome: Ended): void {
+export function writeOutcome(status: EffectStatus, outcome: EffectOutcome): void {
   status.phase = outcome.phase;
   status.completionTime = now();
   status.round = outcome.round;
@@ -60,12 +60,12 @@ export function writeOutcome(status: EffectStatus, outcome: Ended): void {
     case 'Failed':
       status.reason = outcome.reason;
       // An earlier round may have had an effect even if this one had none.
-      status.effect = strongest([status.effect ?? 'None', outcome.effect]);
+      status.effect = combineEffects([status.effect ?? 'None', outcome.effect]);
   }
 }
 
 /** Combines effects: Done outranks Unknown, which outranks None. An empty list gives None. */
-export function strongest(effects: readonly Effect[]): Effect {
+export function combineEffects(effects: readonly Effect[]): Effect {
   if (effects.includes('Done')) return 'Done';
   return effects.includes('Unknown') ? 'Unknown' : 'None';
 }

@@ -15,7 +15,7 @@ import type {
 } from '@temporalio/workflow';
 import { readTraceparent, writeTraceparent } from '../../api/core/trace-context.js';
 import type { TraceContext } from '../../api/core/trace-context.js';
-import { traceHeaders, traceOf } from './contract-trace.js';
+import { traceHeaders, readTraceHeader } from './contract-trace.js';
 import type { TraceSinks } from './contract-trace.js';
 
 const SPAN_ID_LENGTH = 16;
@@ -23,19 +23,19 @@ const SPAN_ID_LENGTH = 16;
 /** Temporal calls this once for each workflow. */
 export function interceptors(): WorkflowInterceptors {
   /** Headers for the workflow's activities and children. Undefined if the workflow is not traced. */
-  let onward: ReturnType<typeof traceHeaders> | undefined;
+  let outboundHeaders: ReturnType<typeof traceHeaders> | undefined;
 
   function execute(
     input: WorkflowExecuteInput,
     next: Next<WorkflowInboundCallsInterceptor, 'execute'>,
   ): Promise<unknown> {
-    const parent = traceOf(input.headers);
-    const own = parent && ownPlace(parent);
+    const parent = readTraceHeader(input.headers);
+    const own = parent && deriveSpan(parent);
     if (parent === undefined || own === undefined) return next(input);
-    onward = traceHeaders(own.context);
+    outboundHeaders = traceHeaders(own.context);
     const startedAt = Date.now();
     const result = next(input);
-    const tell = (failed: boolean): void => {
+    const reportEnd = (failed: boolean): void => {
       proxySinks<TraceSinks>().trace.ended({
         parent,
         spanId: own.spanId,
@@ -46,31 +46,31 @@ export function interceptors(): WorkflowInterceptors {
     };
     result.then(
       () => {
-        tell(false);
+        reportEnd(false);
       },
       (error: unknown) => {
-        tell(!(error instanceof ContinueAsNew));
+        reportEnd(!(error instanceof ContinueAsNew));
       },
     );
     return result;
   }
 
-  const along = <I extends { headers: ReturnType<typeof traceHeaders> }>(input: I): I =>
-    onward === undefined ? input : { ...input, headers: { ...input.headers, ...onward } };
+  const withTraceHeaders = <I extends { headers: ReturnType<typeof traceHeaders> }>(input: I): I =>
+    outboundHeaders === undefined ? input : { ...input, headers: { ...input.headers, ...outboundHeaders } };
 
   return {
     inbound: [{ execute }],
     outbound: [
       {
-        scheduleActivity: (input, next) => next(along(input)),
-        startChildWorkflowExecution: (input, next) => next(along(input)),
+        scheduleActivity: (input, next) => next(withTraceHeaders(input)),
+        startChildWorkflowExecution: (input, next) => next(withTraceHeaders(input)),
       },
     ],
   };
 }
 
 /** Derives this workflow's span from its parent span. */
-function ownPlace(parent: TraceContext): { spanId: string; context: TraceContext } | undefined {
+function deriveSpan(parent: TraceContext): { spanId: string; context: TraceContext } | undefined {
   const parts = readTraceparent(parent.traceparent);
   // The end of a run ID is random in every UUID version.
   const spanId = workflowInfo().runId.replaceAll('-', '').slice(-SPAN_ID_LENGTH);

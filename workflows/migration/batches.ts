@@ -1,19 +1,25 @@
 /** The work done on the clusters of one batch. Each batch has its own deadline, measured from its start. */
-import type { Statement } from '../../api/migration/voucher.js';
-import type { Arrivals } from './contract-steps.js';
-import type { Warning } from './contract.js';
-import { errorsOf, startDeadline, timedOut, type Deadline } from './deadline.js';
-import { failing, without, type Batch, type BatchResult, type Ports } from './ports.js';
+import type { SignedStatement } from '../../api/migration/voucher.js';
+import type { ArrivalTally } from './contract-steps.js';
+import type { MigrationWarning } from './contract.js';
+import { permanentFailuresOf, startStageDeadline, timeoutFailure, type StageDeadline } from './deadline.js';
+import {
+  failAllClusters,
+  namesExcept,
+  type ClusterBatch,
+  type ClusterBatchResult,
+  type MigrationPorts,
+} from './ports.js';
 
 /** A deletion that does not complete within this time of being requested needs a new proof (M4.3). */
 const REMOVE_WITHIN_MS = 20_000;
 
 /** @param onProgress called with the number of finished clusters while others remain */
-export function carryOutBatch(
-  ports: Ports,
-  batch: Batch,
+export function executeMigrationBatch(
+  ports: MigrationPorts,
+  batch: ClusterBatch,
   onProgress: (done: number) => void,
-): Promise<BatchResult> {
+): Promise<ClusterBatchResult> {
   switch (batch.kind) {
     case 'deploy':
       return deploy(ports, batch);
@@ -22,26 +28,26 @@ export function carryOutBatch(
     case 'withdraw':
       return withdraw(ports, batch);
     case 'rollback':
-      return bringBack(ports, batch);
+      return rollBackBatch(ports, batch);
     case 'clean':
       return clean(ports, batch);
   }
 }
 
 /** A cluster is done once the target has its copy. */
-async function deploy(ports: Ports, { clusters }: Batch): Promise<BatchResult> {
-  const deadline = startDeadline(ports, ports.times.stageMs, { cancellable: true });
+async function deploy(ports: MigrationPorts, { clusters }: ClusterBatch): Promise<ClusterBatchResult> {
+  const deadline = startStageDeadline(ports, ports.times.stageMs, { cancellable: true });
   const done: string[] = [];
-  const warnings: Warning[] = [];
+  const warnings: MigrationWarning[] = [];
   while (done.length < clusters.length) {
-    const rest = without(clusters, done);
-    const collected = await deadline.ask(ports.source.collect({ clusters: rest }));
-    if (!collected.ok) return { done, failures: failing(rest, collected.failure) };
+    const rest = namesExcept(clusters, done);
+    const collected = await deadline.call(ports.source.collect({ clusters: rest }));
+    if (!collected.ok) return { done, failures: failAllClusters(rest, collected.failure) };
     const { packed, parcel } = collected.value;
-    const applied = await deadline.each(
+    const applied = await deadline.forClusters(
       packed,
       (selection) => ports.target.applyParcel({ ...selection, parcel }),
-      (answer) => void warnings.push(...answer.warnings),
+      (response) => void warnings.push(...response.warnings),
     );
     done.push(...applied.done);
     if (applied.done.length < packed.length) return { done, failures: applied.failures };
@@ -51,45 +57,49 @@ async function deploy(ports: Ports, { clusters }: Batch): Promise<BatchResult> {
 
 /** A cluster is done once it is proven on the target. */
 async function register(
-  ports: Ports,
-  { clusters }: Batch,
+  ports: MigrationPorts,
+  { clusters }: ClusterBatch,
   onProgress: (done: number) => void,
-): Promise<BatchResult> {
+): Promise<ClusterBatchResult> {
   const { source, target, times } = ports;
   const end = ports.now() + times.switchMs;
   const arrived = new Set<string>();
   const proven = new Set<string>();
-  const note = (answer: Arrivals): void => {
-    for (const name of answer.arrived) arrived.add(name);
-    for (const name of answer.done) proven.add(name);
-    if (answer.done.length > 0 && proven.size < clusters.length) onProgress(proven.size);
+  const recordArrivals = (response: ArrivalTally): void => {
+    for (const name of response.arrived) arrived.add(name);
+    for (const name of response.done) proven.add(name);
+    if (response.done.length > 0 && proven.size < clusters.length) onProgress(proven.size);
   };
-  const withoutCopy: BatchResult['failures'] = {};
+  const withoutCopy: ClusterBatchResult['failures'] = {};
   /** @returns the clusters that the target cannot accept, which must not be flipped */
-  const look = async (): Promise<string[]> => {
-    const answer = await target.awaitProven({ clusters: without(clusters, proven), waitMs: 0 })({
+  const pollTarget = async (): Promise<string[]> => {
+    const response = await target.awaitProven({ clusters: namesExcept(clusters, proven), waitMs: 0 })({
       withinMs: times.lastAttemptMs,
     });
-    if (!answer.ok) return [];
-    note(answer.value);
-    Object.assign(withoutCopy, errorsOf(answer.value));
+    if (!response.ok) return [];
+    recordArrivals(response.value);
+    Object.assign(withoutCopy, permanentFailuresOf(response.value));
     return Object.keys(withoutCopy);
   };
 
   // A cluster that is flipped late would have no time to arrive (M3.5). Early arrivals are secured while the others are
   // still pending.
-  const flips = await startDeadline(ports, times.switchMs / 2, { cancellable: true }).each(
+  const flips = await startStageDeadline(ports, times.switchMs / 2, { cancellable: true }).forClusters(
     clusters,
     source.flipPrepared,
-    ({ open }) => (Object.keys(open).length > 0 ? look() : undefined),
+    ({ open }) => (Object.keys(open).length > 0 ? pollTarget() : undefined),
   );
   // Klusterlets get their half of the time even if an outage delayed the flips.
-  const deadline = startDeadline(ports, Math.max(end - ports.now(), times.switchMs / 2), {
+  const deadline = startStageDeadline(ports, Math.max(end - ports.now(), times.switchMs / 2), {
     cancellable: true,
   });
-  const waited = await deadline.each(without(flips.done, proven), target.awaitProven, note);
+  const waited = await deadline.forClusters(
+    namesExcept(flips.done, proven),
+    target.awaitProven,
+    recordArrivals,
+  );
   // Poll once more, in case a cancellation ended the wait early or the response to a successful flip was lost.
-  if (proven.size < clusters.length) await look();
+  if (proven.size < clusters.length) await pollTarget();
   const failures = Object.entries({ ...withoutCopy, ...flips.failures, ...waited.failures }).filter(
     ([name]) => !proven.has(name),
   );
@@ -97,30 +107,33 @@ async function register(
 }
 
 /** A cluster is done once the source accepts it again. Only then does the target reject it (M4.5). */
-async function withdraw(ports: Ports, { clusters, skipsTarget }: Batch): Promise<BatchResult> {
+async function withdraw(
+  ports: MigrationPorts,
+  { clusters, skipsTarget }: ClusterBatch,
+): Promise<ClusterBatchResult> {
   const { source, target, times } = ports;
-  const accepted: Statement<'accepted'>[] = [];
+  const accepted: SignedStatement<'accepted'>[] = [];
   const flipped: string[] = [];
-  const restored = await startDeadline(ports, times.switchMs).each(
+  const restored = await startStageDeadline(ports, times.switchMs).forClusters(
     clusters,
     source.restoreSource,
-    (answer) => {
-      if (answer.done.length > 0) accepted.push(answer.accepted);
-      flipped.push(...(answer.flipped ?? []));
+    (response) => {
+      if (response.done.length > 0) accepted.push(response.accepted);
+      flipped.push(...(response.flipped ?? []));
     },
   );
   if (skipsTarget === true) return restored;
-  const deadline = startDeadline(ports, times.switchMs / 3);
+  const deadline = startStageDeadline(ports, times.switchMs / 3);
   const arrived: string[] = [];
-  const refused = await deadline.each(
+  const rejected = await deadline.forClusters(
     restored.done,
     (selection) => target.refuseCopies({ ...selection, accepted, flipped }),
-    (answer) => void arrived.push(...answer.arrived),
+    (response) => void arrived.push(...response.arrived),
   );
-  const secured = await deadline.each([...new Set(arrived)], target.awaitSecured);
+  const secured = await deadline.forClusters([...new Set(arrived)], target.awaitSecured);
   return {
     done: restored.done,
-    failures: { ...restored.failures, ...refused.failures },
+    failures: { ...restored.failures, ...rejected.failures },
     arrived,
     secured: secured.done,
   };
@@ -131,14 +144,17 @@ async function withdraw(ports: Ports, { clusters, skipsTarget }: Batch): Promise
  * klusterlet that was switching may end up on either. Back and secured are mutually exclusive: each means that the
  * klusterlet no longer has the other hub's credential.
  */
-async function bringBack(ports: Ports, { clusters, skipsTarget }: Batch): Promise<BatchResult> {
+async function rollBackBatch(
+  ports: MigrationPorts,
+  { clusters, skipsTarget }: ClusterBatch,
+): Promise<ClusterBatchResult> {
   const { source, target, times } = ports;
-  const deadline = startDeadline(ports, times.switchMs);
-  const back: Statement<'back'>[] = [];
+  const deadline = startStageDeadline(ports, times.switchMs);
+  const back: SignedStatement<'back'>[] = [];
   const secured: string[] = [];
-  const returned = await deadline.each(clusters, source.awaitBack, async (answer) => {
-    if (answer.done.length > 0) back.push(answer.back);
-    const open = Object.keys(answer.open);
+  const returned = await deadline.forClusters(clusters, source.awaitBack, async (response) => {
+    if (response.done.length > 0) back.push(response.back);
+    const open = Object.keys(response.open);
     if (skipsTarget === true || open.length === 0) return [];
     const seen = await target.awaitSecured({ clusters: open, waitMs: 0 })({ withinMs: times.lastAttemptMs });
     if (seen.ok) secured.push(...seen.value.done);
@@ -146,8 +162,8 @@ async function bringBack(ports: Ports, { clusters, skipsTarget }: Batch): Promis
   });
   if (skipsTarget === true) return returned;
   // Accept these clusters on the target again, so that either hub accepts them when they reconnect.
-  await deadline.each(Object.keys(returned.failures), target.acceptCopies);
-  const removed = await startDeadline(ports, times.stageMs).each(returned.done, (selection) =>
+  await deadline.forClusters(Object.keys(returned.failures), target.acceptCopies);
+  const removed = await startStageDeadline(ports, times.stageMs).forClusters(returned.done, (selection) =>
     target.removeCopies({ ...selection, back }),
   );
   return {
@@ -159,11 +175,11 @@ async function bringBack(ports: Ports, { clusters, skipsTarget }: Batch): Promis
 }
 
 /** A cluster is done once it is gone from the source. */
-async function clean(ports: Ports, { clusters }: Batch): Promise<BatchResult> {
-  const deadline = startDeadline(ports, ports.times.stageMs);
-  const secured = await deadline.each(clusters, ports.target.awaitSecured);
+async function clean(ports: MigrationPorts, { clusters }: ClusterBatch): Promise<ClusterBatchResult> {
+  const deadline = startStageDeadline(ports, ports.times.stageMs);
+  const secured = await deadline.forClusters(clusters, ports.target.awaitSecured);
   const removed = await removeProven(ports, deadline, secured.done);
-  const gone = await deadline.each(removed.done, ports.source.awaitSourceGone);
+  const gone = await deadline.forClusters(removed.done, ports.source.awaitSourceGone);
   return {
     done: gone.done,
     secured: secured.done,
@@ -172,24 +188,29 @@ async function clean(ports: Ports, { clusters }: Batch): Promise<BatchResult> {
 }
 
 /** Each deletion follows its own probe of the target, and is never retried without a new probe (M4.3). */
-async function removeProven(ports: Ports, deadline: Deadline, clusters: string[]): Promise<BatchResult> {
+async function removeProven(
+  ports: MigrationPorts,
+  deadline: StageDeadline,
+  clusters: string[],
+): Promise<ClusterBatchResult> {
   const done: string[] = [];
-  const failures: BatchResult['failures'] = {};
-  const rest = (): string[] => without(clusters, done, Object.keys(failures));
+  const failures: ClusterBatchResult['failures'] = {};
+  const rest = (): string[] => namesExcept(clusters, done, Object.keys(failures));
   for (let pauseMs = 1000; ; pauseMs = Math.min(pauseMs * 2, ports.times.stageMs / 20)) {
     const isLast = deadline.hasPassed();
-    const probed = await deadline.each(rest(), ports.target.probe, async ({ done: proven, proof }) => {
+    const probed = await deadline.forClusters(rest(), ports.target.probe, async ({ done: proven, proof }) => {
       if (proven.length === 0) return;
-      const answer = await ports.source.removeSource({ proof })({ withinMs: REMOVE_WITHIN_MS, once: true });
-      if (!answer.ok) {
-        if (isLast || answer.failure.reason === 'Error')
-          Object.assign(failures, failing(proven, answer.failure));
+      const response = await ports.source.removeSource({ proof })({ withinMs: REMOVE_WITHIN_MS, once: true });
+      if (!response.ok) {
+        if (isLast || response.failure.reason === 'Error')
+          Object.assign(failures, failAllClusters(proven, response.failure));
         return;
       }
-      done.push(...answer.value.done);
-      Object.assign(failures, errorsOf(answer.value));
+      done.push(...response.value.done);
+      Object.assign(failures, permanentFailuresOf(response.value));
       if (isLast)
-        for (const [name, message] of Object.entries(answer.value.open)) failures[name] = timedOut(message);
+        for (const [name, message] of Object.entries(response.value.open))
+          failures[name] = timeoutFailure(message);
     });
     Object.assign(failures, probed.failures);
     if (isLast || rest().length === 0) return { done, failures };

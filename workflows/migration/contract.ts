@@ -1,7 +1,13 @@
 /** The contract between the bridge, the CLI and the migration workflows. The steps are in `contract-steps.ts`. */
 import type { MigrationSpec } from '../../api/migration/schema.js';
-import type { ClusterResults, EndPhase, Failure, Phase, Stage } from '../../api/migration/stages.js';
-import type { Voucher } from '../../api/migration/voucher.js';
+import type {
+  ClusterResults,
+  MigrationEndPhase,
+  MigrationFailure,
+  MigrationPhase,
+  MigrationStage,
+} from '../../api/migration/stages.js';
+import type { MigrationToken } from '../../api/migration/voucher.js';
 import type { ObjectRef } from '../core/contract.js';
 
 /** Workflow types. */
@@ -41,31 +47,31 @@ export interface MigrationTimes {
 
 /** Input of a run. `voucher` is the signed token. */
 export interface MigrationInput {
-  voucher: Voucher;
+  voucher: MigrationToken;
   spec: MigrationSpec;
   times: MigrationTimes;
   /** In a later epoch: how the migration had ended. */
-  earlier?: { phase: EndPhase; clusters: ClusterResults; failedIn?: Stage };
+  earlier?: { phase: MigrationEndPhase; clusters: ClusterResults; failedIn?: MigrationStage };
 }
 
-export interface StageState {
-  reason: Failure['reason'] | 'Waiting' | 'Done';
+export interface MigrationStageState {
+  reason: MigrationFailure['reason'] | 'Waiting' | 'Done';
   message: string;
 }
 
 /** Recorded as a Warning Event. */
-export interface Warning {
+export interface MigrationWarning {
   reason: string;
   message: string;
 }
 
 /** An update from a run to the bridge. */
 export interface MigrationUpdate {
-  phase: Phase;
+  phase: MigrationPhase;
   /** Every stage that this epoch has started. */
-  stages: Partial<Record<Stage, StageState>>;
+  stages: Partial<Record<MigrationStage, MigrationStageState>>;
   /** Warnings since the previous update. */
-  warnings: Warning[];
+  warnings: MigrationWarning[];
   /** Absent in updates that only report progress. */
   clusters?: ClusterResults;
 }

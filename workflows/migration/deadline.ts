@@ -2,33 +2,33 @@
  * Retries steps until a deadline. Passing the deadline does not itself cause a timeout: only an attempt that started
  * after the deadline decides. So an outage of Drover, however long, is always followed by one more full attempt (M4.6).
  */
-import type { Failure } from '../../api/migration/stages.js';
-import type { Selection, Tally } from './contract-steps.js';
+import type { MigrationFailure } from '../../api/migration/stages.js';
+import type { ClusterSelection, ClusterTally } from './contract-steps.js';
 import {
-  CANCELLED,
-  failing,
-  without,
-  type Answer,
-  type BatchResult,
-  type Call,
-  type Ports,
+  MIGRATION_CANCELED,
+  failAllClusters,
+  namesExcept,
+  type StepCallResult,
+  type ClusterBatchResult,
+  type StepCall,
+  type MigrationPorts,
 } from './ports.js';
 
 /** Runs steps under one deadline. */
-export interface Deadline {
+export interface StageDeadline {
   hasPassed(): boolean;
   /** Calls a step until it returns. */
-  ask<T>(call: Call<T>): Promise<Answer<T>>;
+  call<T>(call: StepCall<T>): Promise<StepCallResult<T>>;
   /**
    * Calls a step for the unfinished clusters until none remain.
    *
    * @param onAnswer may return unfinished clusters that need no further calls. They count as neither done nor failed.
    */
-  each<T extends Tally>(
+  forClusters<T extends ClusterTally>(
     clusters: readonly string[],
-    step: (selection: Selection) => Call<T>,
+    step: (selection: ClusterSelection) => StepCall<T>,
     onAnswer?: (answer: T) => Promise<string[] | void> | void,
-  ): Promise<BatchResult>;
+  ): Promise<ClusterBatchResult>;
 }
 
 /** A waiting step returns at about this interval, so that the workflow can check the other hub. */
@@ -36,55 +36,55 @@ const MIN_ROUND_MS = 5000;
 /** Longer stages use longer rounds, which bounds the size of the history. */
 const MAX_ROUNDS = 100;
 /** Steps for more clusters also use longer rounds, because each round records their names. */
-const NAMES_A_ROUND = 100;
+const CLUSTERS_PER_ROUND = 100;
 
 /** @param options.cancellable whether canceling the migration stops these steps */
-export function startDeadline(
-  ports: Pick<Ports, 'now' | 'times' | 'isCancelled'>,
+export function startStageDeadline(
+  ports: Pick<MigrationPorts, 'now' | 'times' | 'isCancelled'>,
   ms: number,
   { cancellable = false } = {},
-): Deadline {
+): StageDeadline {
   const end = ports.now() + ms;
   const { lastAttemptMs } = ports.times;
   const roundMs = Math.max(MIN_ROUND_MS, ms / MAX_ROUNDS);
-  const left = (): number => Math.max(0, Math.ceil(end - ports.now()));
-  const attempt = <T>(call: Call<T>, withinMs: number): Promise<Answer<T>> =>
+  const remainingMs = (): number => Math.max(0, Math.ceil(end - ports.now()));
+  const attempt = <T>(call: StepCall<T>, withinMs: number): Promise<StepCallResult<T>> =>
     cancellable && ports.isCancelled()
-      ? Promise.resolve({ ok: false, failure: CANCELLED })
+      ? Promise.resolve({ ok: false, failure: MIGRATION_CANCELED })
       : call({ withinMs, cancellable });
 
   return {
-    hasPassed: () => left() === 0,
-    async ask(call) {
+    hasPassed: () => remainingMs() === 0,
+    async call(call) {
       for (;;) {
-        const isLast = left() === 0;
-        const answer = await attempt(call, isLast ? lastAttemptMs : Math.max(left(), MIN_ROUND_MS));
+        const isLast = remainingMs() === 0;
+        const answer = await attempt(call, isLast ? lastAttemptMs : Math.max(remainingMs(), MIN_ROUND_MS));
         if (answer.ok || isLast || answer.failure.reason !== 'Timeout') return answer;
       }
     },
-    async each(clusters, step, onAnswer) {
-      const result: BatchResult = { done: [], failures: {} };
+    async forClusters(clusters, step, onAnswer) {
+      const result: ClusterBatchResult = { done: [], failures: {} };
       let open = [...clusters];
       while (open.length > 0) {
-        const isLast = left() === 0;
+        const isLast = remainingMs() === 0;
         const waitMs = isLast
           ? lastAttemptMs
-          : Math.min(left(), roundMs * Math.ceil(open.length / NAMES_A_ROUND));
+          : Math.min(remainingMs(), roundMs * Math.ceil(open.length / CLUSTERS_PER_ROUND));
         const answer = await attempt(
           step({ clusters: open, waitMs }),
-          Math.max(left(), waitMs) + lastAttemptMs,
+          Math.max(remainingMs(), waitMs) + lastAttemptMs,
         );
         if (!answer.ok) {
           if (!isLast && answer.failure.reason === 'Timeout') continue;
-          Object.assign(result.failures, failing(open, answer.failure));
+          Object.assign(result.failures, failAllClusters(open, answer.failure));
           break;
         }
         const { done, failed, open: waiting } = answer.value;
         result.done.push(...done);
-        Object.assign(result.failures, errorsOf(answer.value));
-        open = without(open, done, Object.keys(failed), (await onAnswer?.(answer.value)) ?? []);
+        Object.assign(result.failures, permanentFailuresOf(answer.value));
+        open = namesExcept(open, done, Object.keys(failed), (await onAnswer?.(answer.value)) ?? []);
         if (!isLast) continue;
-        for (const name of open) result.failures[name] = timedOut(waiting[name]);
+        for (const name of open) result.failures[name] = timeoutFailure(waiting[name]);
         break;
       }
       return result;
@@ -93,10 +93,10 @@ export function startDeadline(
 }
 
 /** The failure of a cluster that was still waiting when the final attempt ended. */
-export const timedOut = (message = 'it did not finish in time'): Failure => ({
+export const timeoutFailure = (message = 'it did not finish in time'): MigrationFailure => ({
   reason: 'Timeout',
   message,
 });
 
-export const errorsOf = ({ failed }: Tally): Record<string, Failure> =>
+export const permanentFailuresOf = ({ failed }: ClusterTally): Record<string, MigrationFailure> =>
   Object.fromEntries(Object.entries(failed).map(([name, message]) => [name, { reason: 'Error', message }]));

@@ -1,8 +1,8 @@
 import { isObject } from '../../api/core/json.js';
 import type { HubReport } from './contract-events.js';
 
-const isText = (value: unknown): boolean => typeof value === 'string';
-const areTexts = (value: unknown): boolean => Array.isArray(value) && value.every(isText);
+const isString = (value: unknown): boolean => typeof value === 'string';
+const isStringArray = (value: unknown): boolean => Array.isArray(value) && value.every(isString);
 
 /**
  * Validates a signal's argument (M11.6). A wrong type would throw on every replay and block the run permanently. Fields
@@ -13,6 +13,8 @@ export function isHubReport(value: unknown): value is HubReport {
   const { eventId, errMessage = '', managedClusters = [], failedClusters = [], clusterErrors = {} } = value;
   return (
     isObject(clusterErrors) &&
-    [[eventId, errMessage], managedClusters, failedClusters, Object.values(clusterErrors)].every(areTexts)
+    [[eventId, errMessage], managedClusters, failedClusters, Object.values(clusterErrors)].every(
+      isStringArray,
+    )
   );
 }

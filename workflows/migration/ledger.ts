@@ -1,80 +1,87 @@
-import { firstFive, namesWhere } from '../../api/migration/stages.js';
-import type { ClusterResults, EndPhase, Failure, Phase, Result, Stage } from '../../api/migration/stages.js';
-import type { MigrationUpdate, Warning } from './contract.js';
-import type { RunPorts } from './ports.js';
+import { formatFirstFive, clusterNamesWhere } from '../../api/migration/stages.js';
+import type {
+  ClusterResults,
+  MigrationEndPhase,
+  MigrationFailure,
+  MigrationPhase,
+  ClusterOutcome,
+  MigrationStage,
+} from '../../api/migration/stages.js';
+import type { MigrationUpdate, MigrationWarning } from './contract.js';
+import type { MigrationRunPorts } from './ports.js';
 
 /** A run's record of its stages and clusters. The status and the result ConfigMap are derived from it. */
-export interface Ledger {
+export interface MigrationLedger {
   readonly clusters: ClusterResults;
   /** Starts a stage or updates its progress message. */
-  show(stage: Stage, message: string): void;
+  setProgress(stage: MigrationStage, message: string): void;
   /** Reports what is blocking the current stage. */
-  hold(message: string): void;
+  setBlocked(message: string): void;
   /** Ends the current stage successfully. */
   pass(message: string): void;
   /** Ends the current stage with a failure. */
-  fail(failure: Failure): void;
+  fail(failure: MigrationFailure): void;
   /** Sets the result of clusters. A cluster keeps its failure reason unless the result is Migrated. */
-  set(clusters: readonly string[], result: Result): void;
+  set(clusters: readonly string[], result: ClusterOutcome): void;
   /** Records why clusters failed in the current stage. */
-  blame(failures: Record<string, Failure>): void;
-  warn(warnings: readonly Warning[]): void;
-  having(...results: Result[]): string[];
+  addClusterFailures(failures: Record<string, MigrationFailure>): void;
+  warn(warnings: readonly MigrationWarning[]): void;
+  clustersWith(...results: ClusterOutcome[]): string[];
   /** Resolves once the status and the ConfigMap reflect the ledger. */
   record(): Promise<void>;
   progress(): Pick<MigrationUpdate, 'phase' | 'stages'>;
   /** Returns the final update. */
-  end(phase: EndPhase): MigrationUpdate;
+  end(phase: MigrationEndPhase): MigrationUpdate;
 }
 
 const MAX_MESSAGE = 200;
-const MAX_EVENTS_A_STAGE = 20;
+const MAX_EVENTS_PER_STAGE = 20;
 
 /** Creates a ledger that starts with the results of earlier epochs. */
-export function createLedger(
-  ports: Pick<RunPorts, 'mirror' | 'record'>,
+export function createMigrationLedger(
+  ports: Pick<MigrationRunPorts, 'mirror' | 'record'>,
   earlier: ClusterResults = {},
-): Ledger {
+): MigrationLedger {
   const clusters = { ...earlier };
   const stages: MigrationUpdate['stages'] = {};
-  const warnings: Warning[] = [];
-  const blamed = new Map<string, Failure>();
-  let stage: Stage = 'Pending';
-  let phase: Phase = stage;
+  const warnings: MigrationWarning[] = [];
+  const clusterFailures = new Map<string, MigrationFailure>();
+  let stage: MigrationStage = 'Pending';
+  let phase: MigrationPhase = stage;
   const update = (): MigrationUpdate => ({ phase, stages: { ...stages }, warnings: warnings.splice(0) });
 
   return {
     clusters,
-    show(next, message) {
+    setProgress(next, message) {
       phase = stage = next;
       stages[stage] = { reason: 'Waiting', message };
       ports.mirror(update());
     },
-    hold(message) {
-      this.show(stage, message);
+    setBlocked(message) {
+      this.setProgress(stage, message);
     },
     pass(message) {
       stages[stage] = { reason: 'Done', message };
-      blamed.clear();
+      clusterFailures.clear();
     },
     fail(failure) {
       stages[stage] = failure;
-      const messages = [...blamed]
-        .slice(0, MAX_EVENTS_A_STAGE)
+      const messages = [...clusterFailures]
+        .slice(0, MAX_EVENTS_PER_STAGE)
         .map(([name, { message }]) => `cluster ${name}: ${message}`);
-      if (blamed.size === 0) messages.push(failure.message);
-      if (blamed.size > MAX_EVENTS_A_STAGE)
-        messages.push(`${blamed.size - MAX_EVENTS_A_STAGE} more clusters have failed`);
+      if (clusterFailures.size === 0) messages.push(failure.message);
+      if (clusterFailures.size > MAX_EVENTS_PER_STAGE)
+        messages.push(`${clusterFailures.size - MAX_EVENTS_PER_STAGE} more clusters have failed`);
       warnings.push(...messages.map((message) => ({ reason: `${stage}Failed`, message })));
-      blamed.clear();
+      clusterFailures.clear();
     },
     set(names, result) {
       for (const name of names)
         clusters[name] = result === 'Migrated' ? { result } : { ...clusters[name], result };
     },
-    blame(failures) {
+    addClusterFailures(failures) {
       for (const [name, failure] of Object.entries(failures)) {
-        blamed.set(name, failure);
+        clusterFailures.set(name, failure);
         clusters[name] = {
           result: clusters[name]?.result ?? 'Untouched',
           stage,
@@ -83,8 +90,8 @@ export function createLedger(
         };
       }
     },
-    warn: (more) => void warnings.push(...more.slice(0, MAX_EVENTS_A_STAGE)),
-    having: (...results) => namesWhere(clusters, ({ result }) => results.includes(result)),
+    warn: (more) => void warnings.push(...more.slice(0, MAX_EVENTS_PER_STAGE)),
+    clustersWith: (...results) => clusterNamesWhere(clusters, ({ result }) => results.includes(result)),
     record: () => ports.record({ ...update(), clusters: { ...clusters } }),
     progress: () => ({ phase, stages }),
     end(last) {
@@ -95,17 +102,20 @@ export function createLedger(
 }
 
 /** Combines the failures of several clusters or steps into one. Returns undefined if there are none. */
-export function summarize(headline: string, failures: Record<string, Failure>): Failure | undefined {
+export function summarizeClusterFailures(
+  headline: string,
+  failures: Record<string, MigrationFailure>,
+): MigrationFailure | undefined {
   const entries = Object.entries(failures);
   if (entries.length === 0) return undefined;
-  const has = (reason: Failure['reason']): boolean =>
+  const has = (reason: MigrationFailure['reason']): boolean =>
     entries.some(([, failure]) => failure.reason === reason);
   const byMessage = new Map<string, string[]>();
   for (const [name, { message }] of entries)
     byMessage.set(message, [...(byMessage.get(message) ?? []), name]);
-  const lines = [...byMessage].map(([message, names]) => `${firstFive(names)}: ${message}`);
+  const lines = [...byMessage].map(([message, names]) => `${formatFirstFive(names)}: ${message}`);
   return {
     reason: (['Cancelled', 'Error'] as const).find(has) ?? 'Timeout',
-    message: `${headline}; ${firstFive(lines, '; ')}`,
+    message: `${headline}; ${formatFirstFive(lines, '; ')}`,
   };
 }

@@ -2,14 +2,14 @@
  * The external dependencies of the migration logic. `temporal-ports.ts` implements them in a workflow. Tests implement
  * them in memory with their own clock, and run the same logic under thousands of schedules.
  */
-import type { Failure } from '../../api/migration/stages.js';
-import type { Parties } from './contract-steps.js';
-import type { MigrationTimes, MigrationUpdate, Warning } from './contract.js';
+import type { MigrationFailure } from '../../api/migration/stages.js';
+import type { MigrationParties } from './contract-steps.js';
+import type { MigrationTimes, MigrationUpdate, MigrationWarning } from './contract.js';
 
 /** A step's return value, or the reason why it failed. */
-export type Answer<T> = { ok: true; value: T } | { ok: false; failure: Failure };
+export type StepCallResult<T> = { ok: true; value: T } | { ok: false; failure: MigrationFailure };
 
-export interface Bounds {
+export interface StepCallOptions {
   /** The timeout for all attempts combined. */
   withinMs: number;
   /** Disables retries. */
@@ -19,20 +19,20 @@ export interface Bounds {
 }
 
 /** A step bound to its input. */
-export type Call<T> = (bounds: Bounds) => Promise<Answer<T>>;
+export type StepCall<T> = (bounds: StepCallOptions) => Promise<StepCallResult<T>>;
 
 /** One party's steps, as a workflow calls them. */
-export type Calls<Steps> = {
+export type StepCalls<Steps> = {
   [Name in keyof Steps]: Steps[Name] extends (input: infer Input) => infer Output
-    ? (input: Input) => Call<Output>
+    ? (input: Input) => StepCall<Output>
     : never;
 };
 
 /** Dependencies shared by a run and its batches. */
-export interface Ports {
-  global: Calls<Parties['global']>;
-  source: Calls<Parties['source']>;
-  target: Calls<Parties['target']>;
+export interface MigrationPorts {
+  global: StepCalls<MigrationParties['global']>;
+  source: StepCalls<MigrationParties['source']>;
+  target: StepCalls<MigrationParties['target']>;
   times: MigrationTimes;
   now(): number;
   sleep(ms: number): Promise<void>;
@@ -40,7 +40,7 @@ export interface Ports {
 }
 
 /** The work of one child workflow. */
-export interface Batch {
+export interface ClusterBatch {
   kind: 'deploy' | 'register' | 'withdraw' | 'rollback' | 'clean';
   /** One-based. */
   number: number;
@@ -50,18 +50,18 @@ export interface Batch {
 }
 
 /** The outcome of a batch. Each cluster is done, has failed, or was found to be on the target. */
-export interface BatchResult {
+export interface ClusterBatchResult {
   done: string[];
-  failures: Record<string, Failure>;
+  failures: Record<string, MigrationFailure>;
   arrived?: string[];
   secured?: string[];
-  warnings?: Warning[];
+  warnings?: MigrationWarning[];
 }
 
 /** Dependencies that only a run needs. */
-export interface RunPorts extends Ports {
+export interface MigrationRunPorts extends MigrationPorts {
   /** @param onProgress called with the number of clusters finished so far */
-  runBatch(batch: Batch, onProgress?: (done: number) => void): Promise<BatchResult>;
+  runBatch(batch: ClusterBatch, onProgress?: (done: number) => void): Promise<ClusterBatchResult>;
   /** Sends a status update without waiting for it. */
   mirror(update: MigrationUpdate): void;
   /** Resolves once the update has been written. */
@@ -69,24 +69,35 @@ export interface RunPorts extends Ports {
 }
 
 /** Builds every party's steps from one generic function that can call any of them. */
-export function callsOver(
-  call: (party: keyof Parties, step: string, input: object, bounds: Bounds) => Promise<Answer<unknown>>,
-): Pick<Ports, keyof Parties> {
-  const of = <Party extends keyof Parties>(party: Party): Calls<Parties[Party]> =>
-    new Proxy({} as Calls<Parties[Party]>, {
-      get: (_, step: string) => (input: object) => (bounds: Bounds) => call(party, step, input, bounds),
+export function createStepCalls(
+  call: (
+    party: keyof MigrationParties,
+    step: string,
+    input: object,
+    bounds: StepCallOptions,
+  ) => Promise<StepCallResult<unknown>>,
+): Pick<MigrationPorts, keyof MigrationParties> {
+  const of = <Party extends keyof MigrationParties>(party: Party): StepCalls<MigrationParties[Party]> =>
+    new Proxy({} as StepCalls<MigrationParties[Party]>, {
+      get: (_, step: string) => (input: object) => (bounds: StepCallOptions) =>
+        call(party, step, input, bounds),
     });
   return { global: of('global'), source: of('source'), target: of('target') };
 }
 
-export const CANCELLED: Failure = { reason: 'Cancelled', message: 'the migration was canceled' };
+export const MIGRATION_CANCELED: MigrationFailure = {
+  reason: 'Cancelled',
+  message: 'the migration was canceled',
+};
 
 /** Assigns the same failure to several clusters. */
-export const failing = (clusters: readonly string[], failure: Failure): Record<string, Failure> =>
-  Object.fromEntries(clusters.map((name) => [name, failure]));
+export const failAllClusters = (
+  clusters: readonly string[],
+  failure: MigrationFailure,
+): Record<string, MigrationFailure> => Object.fromEntries(clusters.map((name) => [name, failure]));
 
 /** Returns the names that are in none of the other lists. */
-export function without(names: readonly string[], ...others: Iterable<string>[]): string[] {
+export function namesExcept(names: readonly string[], ...others: Iterable<string>[]): string[] {
   const excluded = new Set(others.flatMap((list) => [...list]));
   return names.filter((name) => !excluded.has(name));
 }

@@ -4,32 +4,38 @@ import type { MigrationRun } from '../../api/migration/voucher.js';
 import { bridgeActivities } from '../core/bridge-activities.js';
 import type { MirrorEnvelope } from '../core/contract.js';
 import type { MigrationUpdate } from './contract.js';
-import type { RunPorts } from './ports.js';
+import type { MigrationRunPorts } from './ports.js';
 
 /** Sends a run's updates to the bridge, one at a time and in order. */
-export interface Reporter extends Pick<RunPorts, 'mirror' | 'record'> {
+export interface MigrationReporter extends Pick<MigrationRunPorts, 'mirror' | 'record'> {
   finish(update: MigrationUpdate): Promise<void>;
 }
 
-type Verb = keyof Reporter;
+type Verb = keyof MigrationReporter;
 
 /** A progress update within a phase waits this long, in case a newer one replaces it. */
 const PROGRESS_DELAY_MS = 2000;
 
 /** Every phase change is sent. Of several progress updates within a phase, only the latest is sent. */
-export function createReporter({ cluster, namespace, name, uid, epoch }: MigrationRun): Reporter {
+export function createMigrationReporter({
+  cluster,
+  namespace,
+  name,
+  uid,
+  epoch,
+}: MigrationRun): MigrationReporter {
   const waiting: { verb: Verb; update: MigrationUpdate }[] = [];
   let sent = Promise.resolve();
   let sequence = 0;
-  let shown: string | undefined;
+  let lastSentPhase: string | undefined;
 
   async function sendNext(): Promise<void> {
-    if (waiting[0]?.verb === 'mirror' && waiting[0].update.phase === shown)
+    if (waiting[0]?.verb === 'mirror' && waiting[0].update.phase === lastSentPhase)
       await condition(() => waiting.length > 1 || waiting[0]?.verb !== 'mirror', PROGRESS_DELAY_MS);
     const next = waiting.shift();
     if (next === undefined) return;
     const { verb, update } = next;
-    shown = update.phase;
+    lastSentPhase = update.phase;
     sequence += 1;
     const bridge = bridgeActivities<Record<Verb, (envelope: MirrorEnvelope) => Promise<void>>>(
       { cluster },

@@ -1,26 +1,26 @@
-import { inLanes } from '../core/lanes.js';
+import { forEachConcurrently } from '../core/lanes.js';
 import type { MigrationInput } from './contract.js';
-import type { Deadline } from './deadline.js';
-import { createLedger, type Ledger } from './ledger.js';
+import type { StageDeadline } from './deadline.js';
+import { createMigrationLedger, type MigrationLedger } from './ledger.js';
 import {
-  CANCELLED,
-  failing,
-  type Answer,
-  type Batch,
-  type BatchResult,
-  type Call,
-  type RunPorts,
+  MIGRATION_CANCELED,
+  failAllClusters,
+  type StepCallResult,
+  type ClusterBatch,
+  type ClusterBatchResult,
+  type StepCall,
+  type MigrationRunPorts,
 } from './ports.js';
 
 /** The number of clusters per child workflow, and the maximum number of concurrent children (M11.1). */
-export const BATCH_SIZE = 25;
+export const MIGRATION_BATCH_SIZE = 25;
 const MAX_BATCHES = 12;
 
 /** State shared by the stages of one epoch. */
-export interface Run {
-  ports: RunPorts;
+export interface MigrationRunContext {
+  ports: MigrationRunPorts;
   input: MigrationInput;
-  ledger: Ledger;
+  ledger: MigrationLedger;
   /**
    * Resources that may exist and must be removed. Each entry is added before the step that creates the resource (M5.1).
    */
@@ -29,30 +29,33 @@ export interface Run {
    * Clusters for which the migration's credential may be the only way to reach a hub. The credential is kept while
    * there are any (M5.4).
    */
-  dependants: Set<string>;
+  dependents: Set<string>;
 }
 
-export const openRun = (ports: RunPorts, input: MigrationInput): Run => ({
+export const createMigrationRunContext = (
+  ports: MigrationRunPorts,
+  input: MigrationInput,
+): MigrationRunContext => ({
   ports,
   input,
-  ledger: createLedger(ports, input.earlier?.clusters),
+  ledger: createMigrationLedger(ports, input.earlier?.clusters),
   created: new Set(),
-  dependants: new Set(),
+  dependents: new Set(),
 });
 
 /**
  * Calls a step on the global hub. A timeout there is an outage of Drover itself and is not decisive, so the step is
  * called again once status can be written (M10.1).
  */
-export async function askGlobal<T>(
-  { ledger }: Pick<Run, 'ledger'>,
-  deadline: Deadline,
-  call: Call<T>,
-): Promise<Answer<T>> {
-  const answer = await deadline.ask(call);
+export async function callGlobalStep<T>(
+  { ledger }: Pick<MigrationRunContext, 'ledger'>,
+  deadline: StageDeadline,
+  call: StepCall<T>,
+): Promise<StepCallResult<T>> {
+  const answer = await deadline.call(call);
   if (answer.ok || answer.failure.reason !== 'Timeout') return answer;
   await ledger.record();
-  return deadline.ask(call);
+  return deadline.call(call);
 }
 
 /**
@@ -60,21 +63,30 @@ export async function askGlobal<T>(
  *
  * @param onProgress called with the number of finished clusters while others remain
  */
-export async function inBatches(
-  { ports }: Run,
-  work: Omit<Batch, 'number'>,
+export async function runInBatches(
+  { ports }: MigrationRunContext,
+  work: Omit<ClusterBatch, 'number'>,
   onProgress?: (done: number) => void,
-): Promise<Required<BatchResult>> {
-  const batches = Array.from({ length: Math.ceil(work.clusters.length / BATCH_SIZE) }, (_, index) => ({
-    ...work,
-    number: index + 1,
-    clusters: work.clusters.slice(index * BATCH_SIZE, (index + 1) * BATCH_SIZE),
-  }));
-  const all: Required<BatchResult> = { done: [], failures: {}, arrived: [], secured: [], warnings: [] };
+): Promise<Required<ClusterBatchResult>> {
+  const batches = Array.from(
+    { length: Math.ceil(work.clusters.length / MIGRATION_BATCH_SIZE) },
+    (_, index) => ({
+      ...work,
+      number: index + 1,
+      clusters: work.clusters.slice(index * MIGRATION_BATCH_SIZE, (index + 1) * MIGRATION_BATCH_SIZE),
+    }),
+  );
+  const all: Required<ClusterBatchResult> = {
+    done: [],
+    failures: {},
+    arrived: [],
+    secured: [],
+    warnings: [],
+  };
   const counts = batches.map(() => 0);
-  await inLanes(batches, MAX_BATCHES, async (batch) => {
-    if (isForward(batch) && ports.isCancelled())
-      return void Object.assign(all.failures, failing(batch.clusters, CANCELLED));
+  await forEachConcurrently(batches, MAX_BATCHES, async (batch) => {
+    if (isForwardBatch(batch) && ports.isCancelled())
+      return void Object.assign(all.failures, failAllClusters(batch.clusters, MIGRATION_CANCELED));
     // Deploying is all or nothing, so any further copies would only have to be removed.
     if (batch.kind === 'deploy' && Object.keys(all.failures).length > 0) return;
     const count = (done: number): void => {
@@ -95,4 +107,4 @@ export async function inBatches(
 /**
  * Whether a batch moves clusters toward the target. Cancellation stops these batches and lets the others finish (M6.1).
  */
-export const isForward = ({ kind }: Batch): boolean => kind === 'deploy' || kind === 'register';
+export const isForwardBatch = ({ kind }: ClusterBatch): boolean => kind === 'deploy' || kind === 'register';

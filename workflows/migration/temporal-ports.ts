@@ -12,17 +12,23 @@ import {
   sleep,
   TimeoutFailure,
 } from '@temporalio/workflow';
-import type { Failure } from '../../api/migration/stages.js';
+import type { MigrationFailure } from '../../api/migration/stages.js';
 import { listenForCancel } from '../core/cancel.js';
 import { taskQueues } from '../core/contract.js';
 import { HUB_REPORT, type HubReport } from './contract-events.js';
 import { gatewayQueue, hubQueues, type MigrationInput } from './contract.js';
-import { isWait } from './contract-steps.js';
+import { isWaitingStep } from './contract-steps.js';
 import type { EventPorts } from './event-exchange.js';
 import { isHubReport } from './hub-report.js';
-import { callsOver, CANCELLED, type Answer, type Bounds, type Ports } from './ports.js';
+import {
+  createStepCalls,
+  MIGRATION_CANCELED,
+  type StepCallResult,
+  type StepCallOptions,
+  type MigrationPorts,
+} from './ports.js';
 
-export interface TemporalPorts extends Ports {
+export interface TemporalPorts extends MigrationPorts {
   /** Runs work in a cancellable scope. Everything else in the workflow is shielded from cancellation. */
   cancellable<T>(work: () => Promise<T>): Promise<T>;
 }
@@ -31,7 +37,10 @@ export interface TemporalPorts extends Ports {
  * Creates the ports and listens for cancellation. Call it in the root scope, and use the ports in a non-cancellable
  * scope.
  */
-export function openPorts({ voucher, times }: Pick<MigrationInput, 'voucher' | 'times'>): TemporalPorts {
+export function createTemporalPorts({
+  voucher,
+  times,
+}: Pick<MigrationInput, 'voucher' | 'times'>): TemporalPorts {
   const { cluster, from, to } = voucher.value;
   const scopes = new Set<CancellationScope>();
   const cancellation = listenForCancel(CancellationScope.current(), () => {
@@ -42,17 +51,17 @@ export function openPorts({ voucher, times }: Pick<MigrationInput, 'voucher' | '
     scopes.add(scope);
     return scope.run(work).finally(() => scopes.delete(scope));
   };
-  const calls = callsOver((party, step, input, bounds) => {
+  const calls = createStepCalls((party, step, input, bounds) => {
     const hub = party === 'source' ? from : to;
-    const where =
+    const route =
       party === 'global'
         ? { who: 'the worker', taskQueue: taskQueues(cluster).urgent }
         : {
             who: `the agent of ${hub}`,
-            taskQueue: hubQueues(cluster, hub)[isWait(step) ? 'waits' : 'steps'],
+            taskQueue: hubQueues(cluster, hub)[isWaitingStep(step) ? 'waits' : 'steps'],
           };
-    const call = (): Promise<Answer<unknown>> =>
-      callStep(step, { ...input, voucher }, { ...where, ...bounds });
+    const call = (): Promise<StepCallResult<unknown>> =>
+      callStep(step, { ...input, voucher }, { ...route, ...bounds });
     return bounds.cancellable === true ? cancellable(call) : call();
   });
   return {
@@ -66,7 +75,7 @@ export function openPorts({ voucher, times }: Pick<MigrationInput, 'voucher' | '
 }
 
 /** Creates the ports that reach agents through the gateway, and listens for their reports. */
-export function openEventPorts({ voucher }: MigrationInput): EventPorts {
+export function createEventPorts({ voucher }: MigrationInput): EventPorts {
   const reports: HubReport[] = [];
   setHandler(defineSignal<[unknown]>(HUB_REPORT), (report) => {
     if (isHubReport(report) && !reports.some(({ eventId }) => eventId === report.eventId))
@@ -84,8 +93,8 @@ export function openEventPorts({ voucher }: MigrationInput): EventPorts {
 async function callStep(
   step: string,
   task: object,
-  options: Bounds & { who: string; taskQueue: string },
-): Promise<Answer<unknown>> {
+  options: StepCallOptions & { who: string; taskQueue: string },
+): Promise<StepCallResult<unknown>> {
   const { who, taskQueue, withinMs, once } = options;
   try {
     const value = await scheduleActivity(step, [task], {
@@ -103,14 +112,17 @@ async function callStep(
     });
     return { ok: true, value };
   } catch (error) {
-    if (isCancellation(error)) return { ok: false, failure: CANCELLED };
+    if (isCancellation(error)) return { ok: false, failure: MIGRATION_CANCELED };
     if (!(error instanceof ActivityFailure)) throw error;
-    return { ok: false, failure: failureOf(error, { who, step }) };
+    return { ok: false, failure: toStepFailure(error, { who, step }) };
   }
 }
 
 /** For a timeout, the message includes the last error, if there was one. */
-function failureOf({ cause }: ActivityFailure, { who, step }: { who: string; step: string }): Failure {
+function toStepFailure(
+  { cause }: ActivityFailure,
+  { who, step }: { who: string; step: string },
+): MigrationFailure {
   const last = cause instanceof TimeoutFailure ? cause.cause : cause;
   if (!(last instanceof ApplicationFailure))
     return { reason: 'Timeout', message: `${who} did not respond (${step})` };

@@ -7,9 +7,9 @@ import {
   proxyLocalActivities,
 } from '@temporalio/workflow';
 import { taskQueues } from '../core/contract.js';
-import { cutSummary } from '../core/text.js';
+import { truncateSummary } from '../core/text.js';
 import type {
-  Observation,
+  PlacementObservation,
   ObserveTask,
   PlacementActivities,
   WriteResult,
@@ -33,7 +33,7 @@ export function placementActivity<Name extends keyof PlacementActivities>(
     heartbeatTimeout: '5s',
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: { ...RETRY, ...limit },
-    summary: cutSummary(summary),
+    summary: truncateSummary(summary),
   });
   return activities[name];
 }
@@ -47,13 +47,13 @@ export function placementActivity<Name extends keyof PlacementActivities>(
 export async function observeHub(
   task: ObserveTask,
   { summary, onSlow }: { summary: string; onSlow: () => void },
-): Promise<Observation> {
-  const patiently = (): Promise<Observation> => {
+): Promise<PlacementObservation> {
+  const observeOnTaskQueue = (): Promise<PlacementObservation> => {
     onSlow();
     return placementActivity(task.authority.entity, 'placement.observe', summary)(task);
   };
-  if (task.fresh === 'both' || task.fresh.length > 0) return patiently();
-  return onceHere(summary)['placement.observe'](task).catch(patiently);
+  if (task.fresh === 'both' || task.fresh.length > 0) return observeOnTaskQueue();
+  return singleAttemptLocalActivities(summary)['placement.observe'](task).catch(observeOnTaskQueue);
 }
 
 /**
@@ -69,7 +69,7 @@ export function writeOnHub(
   const { entity } = task.authority;
   const once =
     task.mutation.kind === 'namespace'
-      ? onceHere(summary)['placement.write']
+      ? singleAttemptLocalActivities(summary)['placement.write']
       : placementActivity(entity, 'placement.write', summary, { maximumAttempts: 1 });
   return once(task).catch(async (): Promise<WriteResult> => {
     onSlow();
@@ -79,16 +79,16 @@ export function writeOnHub(
   });
 }
 
-const onceHere = (summary: string): PlacementActivities =>
+const singleAttemptLocalActivities = (summary: string): PlacementActivities =>
   proxyLocalActivities<PlacementActivities>({
     startToCloseTimeout: '4s',
     cancellationType: ActivityCancellationType.TRY_CANCEL,
     retry: { maximumAttempts: 1 },
-    summary: cutSummary(summary),
+    summary: truncateSummary(summary),
   });
 
 /** The local activity that verifies the bridge's seal on a manual request. */
-export const vouchActivities = (): Pick<PlacementActivities, 'placement.vouchResolve'> =>
+export const manualRequestActivities = (): Pick<PlacementActivities, 'placement.vouchResolve'> =>
   proxyLocalActivities<PlacementActivities>({
     startToCloseTimeout: '10s',
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
@@ -96,7 +96,7 @@ export const vouchActivities = (): Pick<PlacementActivities, 'placement.vouchRes
   });
 
 /** Returns the hub's error message if an activity failed because it lacks permission to read. */
-export const forbiddenBy = (error: unknown): string | undefined =>
+export const forbiddenMessageOf = (error: unknown): string | undefined =>
   error instanceof ActivityFailure &&
   error.cause instanceof ApplicationFailure &&
   error.cause.type === 'Forbidden'

@@ -1,51 +1,57 @@
 /** Adopts the existing state of a placement (P13.3). */
-import { parsePlan } from '../../api/placement/recorded-plan.js';
-import { formatToken } from '../../api/placement/token.js';
+import { parseRecordedPlan } from '../../api/placement/recorded-plan.js';
+import { formatFencingToken } from '../../api/placement/token.js';
 import type { RecordedPlan } from './contract.js';
-import type { Observation, VrgFacts, VrgWant } from './contract-activities.js';
-import { adopt, highestFence, inheritedPlan, orphansOf } from './adoption.js';
+import type { PlacementObservation, VrgFacts, VrgWant } from './contract-activities.js';
+import { decideAdoption, highestFence, inferRamenPlan, findOrphanedVrgs } from './adoption.js';
 import type { Adoption, AdoptionContext } from './adoption.js';
-import { answerOf, found, isSecondaryProven, workOf } from './facts.js';
+import { clusterAnswerOf, foundVrgOf, isSecondaryProven, vrgWorkOf } from './facts.js';
 import {
   clearWait,
   EpochOver,
-  isPutBack,
-  isRewound,
-  learn,
-  record,
-  show,
-  tell,
-  timesFor,
-  write,
+  isHubRolledBack,
+  isGenerationRolledBack,
+  applyObservation,
+  recordPlacementAnnotations,
+  mirrorPlacementStatus,
+  queuePlacementEvent,
+  placementTimesFor,
+  writePlacementObject,
 } from './life.js';
-import type { Life } from './life.js';
-import { showPaused } from './pause.js';
-import { ANNOTATIONS, atStep } from './plan.js';
-import { enter, keep } from './planning.js';
-import { settleAt, takeOverIdle, takeOverRunning } from './resuming.js';
+import type { PlacementContext } from './life.js';
+import { reportPaused } from './pause.js';
+import { RECORDED_ANNOTATIONS, atStep } from './plan.js';
+import { enterStep, archivePlan } from './planning.js';
+import { adoptAtCluster, adoptEndedPlan, adoptRunningPlan } from './resuming.js';
 import type { PlacementState, RunningPlan } from './state.js';
 import { pollAfter } from './waits.js';
 
 /** Adopts the placement and returns true. If it cannot be adopted yet, waits and returns false. */
-export async function adoptNow(life: Life): Promise<boolean> {
-  const { effects, state } = life;
+export async function adoptPlacement(placement: PlacementContext): Promise<boolean> {
+  const { effects, state } = placement;
   const obs = await effects.observe(
-    { clusters: 'both', fresh: 'both', awaited: {}, pace: 'fast', ...judging(life) },
+    { clusters: 'both', fresh: 'both', awaited: {}, pace: 'fast', ...validationOptions(placement) },
     'observe both clusters',
   );
-  learn(life, obs);
-  if (await yieldsToOriginal(life, obs)) return false;
+  applyObservation(placement, obs);
+  if (await yieldToRamen(placement, obs)) return false;
   // Without a DRPolicy, use the recorded clusters if the hub knows them.
-  const said = parsePlan(obs.hub.drpc?.plan)?.clusters;
-  if (said?.every((cluster) => cluster in obs.hub.clusters) === true) state.clusters ??= said;
+  const recordedClusters = parseRecordedPlan(obs.hub.drpc?.plan)?.clusters;
+  if (recordedClusters?.every((cluster) => cluster in obs.hub.clusters) === true)
+    state.clusters ??= recordedClusters;
   const { clusters } = state;
   const { judgement } = obs.hub;
   if (clusters === undefined || (judgement?.kind === 'Refused' && judgement.isForeign === true))
-    return refuseAdoption(life);
-  const recorded = recordedPlan(life, { uid: life.name.uid, desired: effects.desired(), obs, clusters });
-  const own = newest(state.running?.record ?? state.last, recorded);
+    return refuseAdoption(placement);
+  const recorded = recordedPlan(placement, {
+    uid: placement.name.uid,
+    desired: effects.desired(),
+    obs,
+    clusters,
+  });
+  const own = ownPlanUnlessStale(state.running?.record ?? state.last, recorded);
   const context: AdoptionContext = {
-    uid: life.name.uid,
+    uid: placement.name.uid,
     desired: effects.desired(),
     obs,
     clusters,
@@ -55,31 +61,33 @@ export async function adoptNow(life: Life): Promise<boolean> {
         Object.entries(state.written).map(([cluster, { token }]) => [cluster, token]),
       ),
     }),
-    ...(life.store !== undefined && { store: life.store }),
+    ...(placement.store !== undefined && { store: placement.store }),
   };
-  const adoption = adopt(context);
+  const adoption = decideAdoption(context);
   if (adoption.kind === 'store') {
-    life.store = await effects.store('query the S3 stores');
-    return adoptNow(life);
+    placement.store = await effects.store('query the S3 stores');
+    return adoptPlacement(placement);
   }
-  delete life.store;
-  const wasPutBack = state.paused === undefined ? isPutBack(life, obs) : isRewound(state, obs);
-  if (wasPutBack && (own === undefined || adoption.kind !== 'plan')) return handOver(life, undefined);
-  raise(state, highestFence(context));
-  if (isRewound(state, obs)) {
-    await rewriteAll(life);
-    return handOver(life, own);
+  delete placement.store;
+  const wasRolledBack =
+    state.paused === undefined ? isHubRolledBack(placement, obs) : isGenerationRolledBack(state, obs);
+  if (wasRolledBack && (own === undefined || adoption.kind !== 'plan'))
+    return endEpochAfterRollback(placement, undefined);
+  raiseFence(state, highestFence(context));
+  if (isGenerationRolledBack(state, obs)) {
+    await rewriteAll(placement);
+    return endEpochAfterRollback(placement, own);
   }
-  clearWait(life);
-  await adoptOrphans(life, context);
-  await takeOver(life, adoption, recorded, own !== undefined);
+  clearWait(placement);
+  await adoptOrphans(placement, context);
+  await applyAdoption(placement, adoption, recorded, own !== undefined);
   state.observed = Math.max(state.observed, state.handled);
-  life.mustAdopt = false;
+  placement.mustAdopt = false;
   return true;
 }
 
 /** Returns the workflow's own plan, unless the recorded plan is newer, which means that the own plan was abandoned. */
-const newest = (
+const ownPlanUnlessStale = (
   own: RecordedPlan | undefined,
   recorded: RecordedPlan | undefined,
 ): RecordedPlan | undefined =>
@@ -87,11 +95,11 @@ const newest = (
     ? undefined
     : own;
 
-const judging = ({ state }: Life) =>
+const validationOptions = ({ state }: PlacementContext) =>
   state.plan === 0 ? { judge: { deployed: state.home !== undefined } } : {};
 
 /** Raises the fence above every fence that was ever written. */
-function raise(state: PlacementState, highest: number): void {
+function raiseFence(state: PlacementState, highest: number): void {
   if (state.fence > 0 && highest <= state.fence && state.paused !== undefined) return;
   state.fence = Math.max(state.fence, highest) + 1;
   state.writes = 0;
@@ -103,11 +111,14 @@ function raise(state: PlacementState, highest: number): void {
  * @returns whether it waited
  * @throws EpochOver if Ramen has run since the adoption, because this workflow's state may be out of date
  */
-export async function yieldsToOriginal(life: Life, { hub }: Observation): Promise<boolean> {
-  const { effects, state } = life;
+export async function yieldToRamen(
+  placement: PlacementContext,
+  { hub }: PlacementObservation,
+): Promise<boolean> {
+  const { effects, state } = placement;
   if (hub.leaseHeld) {
-    await effects.rest(state, false);
-    await effects.wait(pollAfter(600_000, timesFor(life)));
+    await effects.checkpoint(state, false);
+    await effects.wait(pollAfter(600_000, placementTimesFor(placement)));
     return true;
   }
   if (state.fence > 0 && hub.leaseRenewedAt !== undefined && hub.leaseRenewedAt !== state.leaseRenewedAt)
@@ -120,18 +131,18 @@ export async function yieldsToOriginal(life: Life, { hub }: Observation): Promis
 }
 
 /** Returns the plan recorded on the object, if it can be trusted (P4.1). */
-function recordedPlan(life: Life, context: AdoptionContext): RecordedPlan | undefined {
+function recordedPlan(placement: PlacementContext, context: AdoptionContext): RecordedPlan | undefined {
   const { plan: text, generation = 0 } = context.obs.hub.drpc ?? {};
-  if (text === undefined) return inheritedPlan(context);
-  const plan = parsePlan(text);
+  if (text === undefined) return inferRamenPlan(context);
+  const plan = parseRecordedPlan(text);
   const isOfClusters = plan?.clusters.every((cluster) => context.clusters.includes(cluster)) === true;
   if (isOfClusters && (plan.uid !== context.uid || plan.generation <= generation)) return plan;
-  if (life.state.fence === 0 && life.store === undefined)
-    tell(
-      life,
+  if (placement.state.fence === 0 && placement.store === undefined)
+    queuePlacementEvent(
+      placement,
       'Warning',
       'PlanIgnored',
-      `annotation ${ANNOTATIONS.plan} is not a valid plan for this placement; using the state of the clusters instead`,
+      `annotation ${RECORDED_ANNOTATIONS.plan} is not a valid plan for this placement; using the state of the clusters instead`,
     );
   return undefined;
 }
@@ -141,12 +152,17 @@ function recordedPlan(life: Life, context: AdoptionContext): RecordedPlan | unde
  * plan as it would on a restored hub, or no plan if a cluster has fallen behind it. It never gets the stale plan that
  * the hub shows (P13.3).
  */
-async function handOver(life: Life, plan: RecordedPlan | undefined): Promise<never> {
+async function endEpochAfterRollback(
+  placement: PlacementContext,
+  plan: RecordedPlan | undefined,
+): Promise<never> {
   const message = 'the hub was rolled back to an earlier state';
-  tell(life, 'Warning', 'HubPutBack', message);
-  life.state.observed = 0;
-  const copy = plan && { ...plan, uid: '', fence: life.state.fence, plan: life.state.plan };
-  await record(life, { [ANNOTATIONS.plan]: copy === undefined ? null : JSON.stringify(copy) });
+  queuePlacementEvent(placement, 'Warning', 'HubPutBack', message);
+  placement.state.observed = 0;
+  const copy = plan && { ...plan, uid: '', fence: placement.state.fence, plan: placement.state.plan };
+  await recordPlacementAnnotations(placement, {
+    [RECORDED_ANNOTATIONS.plan]: copy === undefined ? null : JSON.stringify(copy),
+  });
   throw new EpochOver('HubPutBack', message);
 }
 
@@ -154,10 +170,10 @@ async function handOver(life: Life, plan: RecordedPlan | undefined): Promise<nev
  * Reports that the DRPolicy is not ready (P2.2), or that the clusters hold resources that must not be adopted (P2.8,
  * P2.9).
  */
-async function refuseAdoption(life: Life): Promise<boolean> {
-  const { effects, state, obs } = life;
+async function refuseAdoption(placement: PlacementContext): Promise<boolean> {
+  const { effects, state, obs } = placement;
   if (effects.retiring() !== undefined) {
-    life.mustAdopt = false;
+    placement.mustAdopt = false;
     return true;
   }
   const judgement = obs?.hub.judgement;
@@ -166,47 +182,56 @@ async function refuseAdoption(life: Life): Promise<boolean> {
   const { generation } = effects.desired();
   state.observed = Math.max(state.observed, generation);
   const reason = judgement?.kind === 'Refused' ? 'ValidationFailed' : 'Error';
-  const isNews = state.shown.available?.message !== message;
+  const isChanged = state.shown.available?.message !== message;
   state.shown = {
     ...state.shown,
     phase: 'Initiating',
     available: { status: 'False', reason, message, observedGeneration: generation },
   };
-  if (isNews && judgement?.kind === 'Refused') tell(life, 'Warning', 'DRPCRequestRefused', message);
-  show(life);
-  await effects.rest(state, false);
-  await effects.wait(pollAfter(600_000, timesFor(life)));
+  if (isChanged && judgement?.kind === 'Refused')
+    queuePlacementEvent(placement, 'Warning', 'DRPCRequestRefused', message);
+  mirrorPlacementStatus(placement);
+  await effects.checkpoint(state, false);
+  await effects.wait(pollAfter(600_000, placementTimesFor(placement)));
   return false;
 }
 
 /** Adopts VRGs that lack one of our ManifestWorks, because the agent would delete them after an hour (P13.3). */
-async function adoptOrphans(life: Life, context: AdoptionContext): Promise<void> {
-  for (const cluster of orphansOf(context)) {
-    const result = await write(life, { kind: 'adopt', cluster }, `adopt the VRG on ${cluster}`);
-    const vrg = found(context.obs, cluster)?.vrg;
-    if (result.kind === 'done' && vrg !== undefined) life.state.written[cluster] = wantedBy(life.state, vrg);
+async function adoptOrphans(placement: PlacementContext, context: AdoptionContext): Promise<void> {
+  for (const cluster of findOrphanedVrgs(context)) {
+    const result = await writePlacementObject(
+      placement,
+      { kind: 'adopt', cluster },
+      `adopt the VRG on ${cluster}`,
+    );
+    const vrg = foundVrgOf(context.obs, cluster)?.vrg;
+    if (result.kind === 'done' && vrg !== undefined)
+      placement.state.written[cluster] = toWrittenVrg(placement.state, vrg);
   }
 }
 
 /** The fields that a manifest and a VRG have in common. */
-type Said = Pick<
+type CommonVrgFields = Pick<
   VrgFacts,
   'replicationState' | 'action' | 'dryRun' | 'prepareForFinalSync' | 'runFinalSync' | 'test'
 >;
 
-const wantedBy = ({ fence, plan, writes }: PlacementState, vrg: Said): PlacementState['written'][string] => ({
-  ...said(vrg),
-  token: formatToken({ fence, plan, write: writes }),
+const toWrittenVrg = (
+  { fence, plan, writes }: PlacementState,
+  vrg: CommonVrgFields,
+): PlacementState['written'][string] => ({
+  ...toVrgWant(vrg),
+  token: formatFencingToken({ fence, plan, write: writes }),
 });
 
-const said = ({
+const toVrgWant = ({
   replicationState,
   action,
   dryRun,
   prepareForFinalSync,
   runFinalSync,
   test,
-}: Said): VrgWant => ({
+}: CommonVrgFields): VrgWant => ({
   replicationState: replicationState === 'primary' ? ('primary' as const) : ('secondary' as const),
   dryRun,
   prepareForFinalSync,
@@ -218,74 +243,77 @@ const said = ({
 });
 
 /** Treats the current ManifestWorks and decisions as if this workflow had written them. */
-function trustHub(life: Life): void {
-  const { state, obs } = life;
+function trustHub(placement: PlacementContext): void {
+  const { state, obs } = placement;
   if (obs === undefined) return;
   const adopted = state.written;
   state.written = {};
   for (const cluster of state.clusters ?? []) {
-    const work = workOf(obs, cluster);
+    const work = vrgWorkOf(obs, cluster);
     const own = adopted[cluster];
     if (own?.token.startsWith(`${state.fence}.`) === true) state.written[cluster] = own;
     else if (work !== undefined && work.malformed !== true)
-      state.written[cluster] = { ...said(work), token: work.token ?? '' };
+      state.written[cluster] = { ...toVrgWant(work), token: work.token ?? '' };
   }
   const { current, retained, token } = obs.hub.decision;
   state.decision = { current: current ?? null, retained, token: token ?? '' };
   for (const cluster of state.clusters ?? []) {
     if (current === cluster || retained.includes(cluster)) state.placed[cluster] = true;
-    else if (isSecondaryProven(answerOf(obs, cluster)) || answerOf(obs, cluster).kind === 'Absent')
+    else if (
+      isSecondaryProven(clusterAnswerOf(obs, cluster)) ||
+      clusterAnswerOf(obs, cluster).kind === 'Absent'
+    )
       state.placed[cluster] = false;
   }
 }
 
-async function takeOver(
-  life: Life,
+async function applyAdoption(
+  placement: PlacementContext,
   adoption: Exclude<Adoption, { kind: 'store' }>,
   recorded: RecordedPlan | undefined,
   isOwn: boolean,
 ): Promise<void> {
-  const { state, effects } = life;
+  const { state, effects } = placement;
   const wasPaused = state.paused !== undefined;
   switch (adoption.kind) {
     case 'plan': {
       const { paused } = state;
       delete state.paused;
-      if (isOwn) await rewriteAll(life);
-      else trustHub(life);
+      if (isOwn) await rewriteAll(placement);
+      else trustHub(placement);
       state.plan = Math.max(state.plan, adoption.plan.plan);
       if (adoption.home !== undefined) state.home = adoption.home;
-      tell(
-        life,
+      queuePlacementEvent(
+        placement,
         'Normal',
         'DRPCAdopted',
         `found plan ${adoption.plan.plan}, which ${adoption.isOver ? 'has ended' : 'now resumes'}`,
       );
       if (isOwn) {
-        if (state.running !== undefined) again(life, state.running);
+        if (state.running !== undefined) restartStep(placement, state.running);
         return;
       }
-      if (adoption.isOver) await takeOverIdle(life, adoption.plan, paused);
-      else await takeOverRunning(life, adoption.plan);
+      if (adoption.isOver) await adoptEndedPlan(placement, adoption.plan, paused);
+      else await adoptRunningPlan(placement, adoption.plan);
       return;
     }
     case 'Continue': {
-      forget(life);
+      discardOwnPlans(placement);
       delete state.paused;
       if (adoption.home !== undefined)
-        tell(
-          life,
+        queuePlacementEvent(
+          placement,
           'Normal',
           'DRPCAdopted',
           `no plan is recorded; the state of the clusters matches the spec (${adoption.row})`,
         );
       state.plan = Math.max(state.plan, recorded?.plan ?? 0);
-      if (adoption.home !== undefined) await settleAt(life, adoption.home);
+      if (adoption.home !== undefined) await adoptAtCluster(placement, adoption.home);
       return;
     }
     case 'AllowFailover':
     case 'Stop': {
-      forget(life);
+      discardOwnPlans(placement);
       state.plan = Math.max(state.plan, recorded?.plan ?? 0);
       const { kind, message, reason } = adoption;
       state.paused = {
@@ -296,36 +324,36 @@ async function takeOver(
         word: state.paused?.word ?? false,
         since: state.paused?.since ?? effects.now(),
       };
-      if (!wasPaused) tell(life, 'Warning', 'DRPCAdopted', `paused: ${message}`);
-      showPaused(life);
+      if (!wasPaused) queuePlacementEvent(placement, 'Warning', 'DRPCAdopted', `paused: ${message}`);
+      reportPaused(placement);
     }
   }
 }
 
 /** Discards the workflow's own plans and takes the state from the hub. */
-function forget(life: Life): void {
-  const { state } = life;
-  if (state.running !== undefined) keep(life, state.running, 'Abandoned');
+function discardOwnPlans(placement: PlacementContext): void {
+  const { state } = placement;
+  if (state.running !== undefined) archivePlan(placement, state.running, 'Abandoned');
   delete state.running;
   delete state.last;
-  trustHub(life);
+  trustHub(placement);
 }
 
 /** Rewrites everything that this workflow has written, with tokens higher than any on a rolled-back hub. */
-async function rewriteAll(life: Life): Promise<void> {
-  const { state } = life;
+async function rewriteAll(placement: PlacementContext): Promise<void> {
+  const { state } = placement;
   for (const [cluster, { token: _, ...want }] of Object.entries(state.written)) {
-    await write(life, { kind: 'vrg', cluster, want }, `rewrite the VRG of ${cluster}`);
+    await writePlacementObject(placement, { kind: 'vrg', cluster, want }, `rewrite the VRG of ${cluster}`);
   }
   if (state.decision === undefined) return;
   const { current, retained } = state.decision;
-  await write(life, { kind: 'decision', current, retained }, 'rewrite the decisions');
+  await writePlacementObject(placement, { kind: 'decision', current, retained }, 'rewrite the decisions');
 }
 
 /** Restarts the current step of the running plan. The step detects work that is already done. */
-function again(life: Life, running: RunningPlan): void {
-  const { state, effects } = life;
+function restartStep(placement: PlacementContext, running: RunningPlan): void {
+  const { state, effects } = placement;
   const record = { ...running.record, fence: state.fence };
   const steps = running.steps.slice(0, -1);
-  enter(life, atStep({ ...running, record, steps }, running.index, effects.now()));
+  enterStep(placement, atStep({ ...running, record, steps }, running.index, effects.now()));
 }

@@ -1,25 +1,37 @@
 /** Decides how to adopt a placement, at the start of every epoch and after the hub was rolled back (P13.3). Pure. */
 import type { Desired } from '../core/contract-entity.js';
-import type { PlacementDesired, RecordedPlan, Token } from './contract.js';
+import type { PlacementDesired, RecordedPlan, WriteToken } from './contract.js';
 import { lastVrgOf } from './contract-activities.js';
-import type { Observation, StoreAnswer } from './contract-activities.js';
-import { answerOf, found, holds, isPrimary, otherOf, workOf } from './facts.js';
-import { MAX_NUMBER, compareTokens, formatToken, parseToken } from '../../api/placement/token.js';
-import type { Paused } from './state.js';
-import { SEQUENCES } from './steps.js';
-import type { StepName } from './steps.js';
-import type { SequenceName } from './terms.js';
+import type { PlacementObservation, StoreAnswer } from './contract-activities.js';
+import {
+  clusterAnswerOf,
+  foundVrgOf,
+  hasTrueCondition,
+  isVrgPrimary,
+  otherClusterOf,
+  vrgWorkOf,
+} from './facts.js';
+import {
+  MAX_TOKEN_NUMBER,
+  compareFencingTokens,
+  formatFencingToken,
+  parseFencingToken,
+} from '../../api/placement/token.js';
+import type { PlacementPause } from './state.js';
+import { PLACEMENT_SEQUENCES } from './steps.js';
+import type { PlacementStepName } from './steps.js';
+import type { PlacementSequenceName } from './terms.js';
 
 export interface AdoptionContext {
   uid: string;
   desired: Desired<PlacementDesired>;
   /** Includes a fresh read of both clusters. */
-  obs: Observation;
+  obs: PlacementObservation;
   clusters: readonly [string, string];
   /** The workflow's own plan, or else the one in `D/plan`. */
   plan?: RecordedPlan;
   /** The last token that this workflow wrote to each cluster. A VRG with a lower token was rolled back. */
-  written?: Record<string, Token>;
+  written?: Record<string, WriteToken>;
   /** Undefined until the S3 stores have been queried. */
   store?: StoreAnswer;
 }
@@ -31,37 +43,40 @@ export type Adoption =
   /** A known plan resumes or has ended. */
   | { kind: 'plan'; plan: RecordedPlan; isOver: boolean; home: string | undefined }
   | { kind: 'Continue'; row: AdoptionRow; home: string | undefined }
-  | { kind: 'AllowFailover' | 'Stop'; row: AdoptionRow; message: string; reason?: Paused['reason'] };
+  | { kind: 'AllowFailover' | 'Stop'; row: AdoptionRow; message: string; reason?: PlacementPause['reason'] };
 
 /** The highest fence in the plan, on the hub or on any cluster (P13.3). */
 export function highestFence({ obs, clusters, plan }: AdoptionContext): number {
-  return Math.max(plan?.fence ?? 0, ...tokensOf(obs, clusters).map((token) => parseToken(token)?.fence ?? 0));
+  return Math.max(
+    plan?.fence ?? 0,
+    ...tokensOf(obs, clusters).map((token) => parseFencingToken(token)?.fence ?? 0),
+  );
 }
 
 /** All tokens found on the hub and the clusters. */
-export function tokensOf(obs: Observation, clusters: readonly string[]): Token[] {
+export function tokensOf(obs: PlacementObservation, clusters: readonly string[]): WriteToken[] {
   const all = clusters.flatMap((cluster) => {
-    const answer = answerOf(obs, cluster);
+    const answer = clusterAnswerOf(obs, cluster);
     const seen = lastVrgOf(answer);
-    return [seen?.token, workOf(obs, cluster)?.token];
+    return [seen?.token, vrgWorkOf(obs, cluster)?.token];
   });
   return [...all, obs.hub.decision.token].filter((token) => token !== undefined);
 }
 
 /** Clusters whose agent would delete the VRG because it lacks one of our ManifestWorks (P13.3). */
-export const orphansOf = ({
+export const findOrphanedVrgs = ({
   obs,
   clusters,
   uid,
 }: Pick<AdoptionContext, 'obs' | 'clusters' | 'uid'>): string[] =>
   clusters.filter((cluster) => {
-    const vrg = found(obs, cluster)?.vrg;
+    const vrg = foundVrgOf(obs, cluster)?.vrg;
     if (vrg === undefined || vrg.deleting || vrg.unsupported !== undefined) return false;
-    return vrg.drpcUid !== uid || workOf(obs, cluster) === undefined;
+    return vrg.drpcUid !== uid || vrgWorkOf(obs, cluster) === undefined;
   });
 
 /** Infers from the phase and spec which action was in progress when Ramen was stopped (P13.3). */
-export function inheritedPlan({ uid, desired, obs, clusters }: AdoptionContext): RecordedPlan | undefined {
+export function inferRamenPlan({ uid, desired, obs, clusters }: AdoptionContext): RecordedPlan | undefined {
   const { phase = '', progression, plan, lastCluster, lastAction } = obs.hub.drpc ?? {};
   const { action, dryRun = false } = desired.spec;
   const target = destinationOf(desired.spec) ?? '';
@@ -73,7 +88,7 @@ export function inheritedPlan({ uid, desired, obs, clusters }: AdoptionContext):
   )
     return undefined;
   const phases = action === 'Failover' ? ['FailingOver', 'FailedOver'] : ['Relocating', 'Relocated'];
-  const isPromoted = workOf(obs, target)?.replicationState === 'primary';
+  const isPromoted = vrgWorkOf(obs, target)?.replicationState === 'primary';
   if (!phases.includes(phase) || progression === 'Completed' || (phase === phases[1] && !isPromoted))
     return undefined;
   const { current = null, retained } = obs.hub.decision;
@@ -84,7 +99,7 @@ export function inheritedPlan({ uid, desired, obs, clusters }: AdoptionContext):
     generation: desired.generation,
     action,
     sequence: action === 'Relocate' ? 'relocate' : dryRun ? 'test' : 'failover',
-    home: otherOf(clusters, target),
+    home: otherClusterOf(clusters, target),
     target,
     clusters: [...clusters],
     dryRun,
@@ -98,40 +113,44 @@ export function inheritedPlan({ uid, desired, obs, clusters }: AdoptionContext):
   };
 }
 
-export function adopt(context: AdoptionContext): Adoption {
+export function decideAdoption(context: AdoptionContext): Adoption {
   const known = knownPlan(context);
   if (known !== undefined) return known;
-  return byTable(context);
+  return decideByRules(context);
 }
 
 /** Adopts by the recorded plan, if that plan can be trusted. */
 function knownPlan(context: AdoptionContext): Adoption | undefined {
   const { plan, obs, clusters, store, written } = context;
   if (plan === undefined || !plan.clusters.every((cluster) => clusters.includes(cluster))) return undefined;
-  const edge: Token = formatToken({ fence: plan.fence, plan: plan.plan, write: MAX_NUMBER });
-  if (tokensOf(obs, clusters).some((token) => compareTokens(token, edge) > 0)) return undefined;
-  // A VRG is older than this workflow's last write only if the hub was rolled back.
-  const hasFallen = Object.entries(written ?? {}).some(([cluster, token]) => {
-    const vrg = found(obs, cluster)?.vrg;
-    return vrg !== undefined && compareTokens(vrg.token, token) < 0;
+  const edge: WriteToken = formatFencingToken({
+    fence: plan.fence,
+    plan: plan.plan,
+    write: MAX_TOKEN_NUMBER,
   });
-  if (hasFallen) return undefined;
+  if (tokensOf(obs, clusters).some((token) => compareFencingTokens(token, edge) > 0)) return undefined;
+  // A VRG is older than this workflow's last write only if the hub was rolled back.
+  const isBehind = Object.entries(written ?? {}).some(([cluster, token]) => {
+    const vrg = foundVrgOf(obs, cluster)?.vrg;
+    return vrg !== undefined && compareFencingTokens(vrg.token, token) < 0;
+  });
+  if (isBehind) return undefined;
   // Any user who creates the object can put a plan in it, so a plan alone proves nothing.
   if (
     clusters.every(
-      (cluster) => answerOf(obs, cluster).kind === 'Absent' && workOf(obs, cluster) === undefined,
+      (cluster) => clusterAnswerOf(obs, cluster).kind === 'Absent' && vrgWorkOf(obs, cluster) === undefined,
     )
   )
     return undefined;
   // The plan's progress on its target is unknown.
   if (
     plan.done === undefined &&
-    answerOf(obs, plan.target).kind === 'Unknown' &&
-    workOf(obs, plan.target) === undefined
+    clusterAnswerOf(obs, plan.target).kind === 'Unknown' &&
+    vrgWorkOf(obs, plan.target) === undefined
   )
     return undefined;
   const places = placesOf(plan);
-  if (clusters.some((cluster) => answerOf(obs, cluster).kind === 'Unknown')) {
+  if (clusters.some((cluster) => clusterAnswerOf(obs, cluster).kind === 'Unknown')) {
     if (store === undefined) return { kind: 'store' };
     if (store.kind === 'Unknown') return undefined;
     if (store.kind === 'Found' && !places.includes(store.cluster) && store.at > plan.startedAt)
@@ -139,11 +158,11 @@ function knownPlan(context: AdoptionContext): Adoption | undefined {
   }
   if (plan.done === undefined) return { kind: 'plan', plan, isOver: false, home: homeOfRunning(plan, obs) };
   const [home] = places;
-  const answer = home === undefined ? undefined : answerOf(obs, home);
+  const answer = home === undefined ? undefined : clusterAnswerOf(obs, home);
   // The plan cannot explain a primary on a cluster other than the one where it ended.
-  if (answer?.kind !== 'Unknown' && (answer === undefined || !isPrimary(answer))) return undefined;
+  if (answer?.kind !== 'Unknown' && (answer === undefined || !isVrgPrimary(answer))) return undefined;
   const isOtherPrimary = clusters.some(
-    (cluster) => cluster !== home && found(obs, cluster)?.vrg.replicationState === 'primary',
+    (cluster) => cluster !== home && foundVrgOf(obs, cluster)?.vrg.replicationState === 'primary',
   );
   return isOtherPrimary && plan.done === 'Completed' ? undefined : { kind: 'plan', plan, isOver: true, home };
 }
@@ -155,10 +174,12 @@ function placesOf({ done, home, target, sequence }: RecordedPlan): string[] {
   return [target];
 }
 
-const homeOfRunning = (plan: RecordedPlan, obs: Observation): string | undefined => {
+const homeOfRunning = (plan: RecordedPlan, obs: PlacementObservation): string | undefined => {
   if (plan.sequence === 'deploy') return undefined;
   const isMoved =
-    !plan.dryRun && isPrimary(answerOf(obs, plan.target)) && !isPrimary(answerOf(obs, plan.home));
+    !plan.dryRun &&
+    isVrgPrimary(clusterAnswerOf(obs, plan.target)) &&
+    !isVrgPrimary(clusterAnswerOf(obs, plan.home));
   return isMoved ? plan.target : plan.home;
 };
 
@@ -166,17 +187,18 @@ const homeOfRunning = (plan: RecordedPlan, obs: Observation): string | undefined
  * Returns the step at which a recorded plan resumes: the last step whose predecessors are all confirmed by the clusters
  * and manifests. A repeated step detects work that is already done.
  */
-export function resumeAt(plan: RecordedPlan, obs: Observation): StepName {
+export function findResumeStep(plan: RecordedPlan, obs: PlacementObservation): PlacementStepName {
   const { home, target, sequence } = plan;
-  const says = (cluster: string, state: string): boolean =>
-    workOf(obs, cluster)?.replicationState === state || found(obs, cluster)?.vrg.replicationState === state;
-  const vrg = found(obs, home)?.vrg;
-  const work = workOf(obs, home);
+  const hasState = (cluster: string, state: string): boolean =>
+    vrgWorkOf(obs, cluster)?.replicationState === state ||
+    foundVrgOf(obs, cluster)?.vrg.replicationState === state;
+  const vrg = foundVrgOf(obs, home)?.vrg;
+  const work = vrgWorkOf(obs, home);
   switch (sequence) {
     case 'failover':
     case 'test':
-      if (found(obs, target)?.vrg.replicationState === 'primary') return 'F6';
-      if (says(target, 'primary')) return 'F5';
+      if (foundVrgOf(obs, target)?.vrg.replicationState === 'primary') return 'F6';
+      if (hasState(target, 'primary')) return 'F5';
       return obs.hub.decision.retained.includes(home) ? 'F4' : 'F2';
     case 'relocate': {
       const isRunning = vrg?.runFinalSync === true || work?.runFinalSync === true;
@@ -185,8 +207,8 @@ export function resumeAt(plan: RecordedPlan, obs: Observation): StepName {
         const isBack = vrg?.replicationState === 'primary' && work?.replicationState !== 'secondary';
         return isBack && !isRunning && !isPrepared ? 'R6' : 'R5';
       }
-      if (says(target, 'primary')) return 'R6';
-      if (says(home, 'secondary')) return 'R5';
+      if (hasState(target, 'primary')) return 'R6';
+      if (hasState(home, 'secondary')) return 'R5';
       return isRunning ? 'R4' : 'R2';
     }
     case 'deploy':
@@ -198,16 +220,16 @@ export function resumeAt(plan: RecordedPlan, obs: Observation): StepName {
   }
 }
 
-const firstOf = (sequence: SequenceName): StepName => SEQUENCES[sequence][0];
+const firstOf = (sequence: PlacementSequenceName): PlacementStepName => PLACEMENT_SEQUENCES[sequence][0];
 
 /**
  * Returns the decisions that a plan had already written, if they were lost and must be rewritten first. Returns
  * undefined if there is nothing to repair.
  */
-export function lostDecision(
+export function findLostDecision(
   plan: RecordedPlan,
-  at: StepName,
-  obs: Observation,
+  at: PlacementStepName,
+  obs: PlacementObservation,
 ): { current: string | null; retained: string[] } | undefined {
   const { decision } = obs.hub;
   if (decision.current !== undefined || decision.retained.length > 0) return undefined;
@@ -217,12 +239,13 @@ export function lostDecision(
   switch (at) {
     case 'F5':
     case 'F6': {
-      const old = otherOf(plan.clusters, plan.target);
-      const isLetGo = found(obs, old)?.vrg.replicationState === 'secondary';
-      if (isLetGo) return undefined;
+      const old = otherClusterOf(plan.clusters, plan.target);
+      const isReleased = foundVrgOf(obs, old)?.vrg.replicationState === 'secondary';
+      if (isReleased) return undefined;
       // A restored target may already run the workload, and removing the workload would delete its volumes (P4.4a).
-      const target = found(obs, plan.target)?.vrg;
-      const isRestored = target?.replicationState === 'primary' && holds(target, 'ClusterDataReady');
+      const target = foundVrgOf(obs, plan.target)?.vrg;
+      const isRestored =
+        target?.replicationState === 'primary' && hasTrueCondition(target, 'ClusterDataReady');
       return { current: null, retained: [...new Set([...all, ...(isRestored ? [plan.target] : [])])] };
     }
     case 'F2':
@@ -236,8 +259,8 @@ export function lostDecision(
       return { current: null, retained: [] };
     case 'R2': {
       // With the flag set, treat the decision as removed on purpose: the way back leads through Secondary.
-      const vrg = found(obs, plan.home)?.vrg;
-      return vrg !== undefined && !vrg.prepareForFinalSync && isPrimary(answerOf(obs, plan.home))
+      const vrg = foundVrgOf(obs, plan.home)?.vrg;
+      return vrg !== undefined && !vrg.prepareForFinalSync && isVrgPrimary(clusterAnswerOf(obs, plan.home))
         ? { current, retained }
         : undefined;
     }
@@ -249,11 +272,11 @@ export function lostDecision(
 /** The rows of P13.3: clusters that respond / VRGs found. */
 export type AdoptionRow = '0' | '2/0' | '1/0' | '1/1' | '2/≥1';
 
-interface Facts extends AdoptionContext {
+interface AdoptionFacts extends AdoptionContext {
   dst: string | undefined;
   primaries: string[];
   secondaries: string[];
-  silent: string[];
+  unreachable: string[];
   isSameAction: boolean;
   wasDeployed: boolean;
 }
@@ -261,25 +284,30 @@ interface Facts extends AdoptionContext {
 type Outcome = Adoption;
 
 /** The rule of each row. It is a table so that docs and tests can iterate over it. */
-export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts) => Outcome }> = {
+export const ADOPTION_RULES: Record<
+  AdoptionRow,
+  { description: string; decide: (facts: AdoptionFacts) => Outcome }
+> = {
   '0': {
-    words: 'neither cluster responds: Stop',
-    judge: () => stop('0', 'neither cluster responds', 'ClusterUnreachable'),
+    description: 'neither cluster responds: Stop',
+    decide: () => stop('0', 'neither cluster responds', 'ClusterUnreachable'),
   },
   '2/0': {
-    words:
+    description:
       '`action` is empty and `R/last-app-deployment-cluster` is absent or names the destination: Continue (deploy). Otherwise AllowFailover',
-    judge: ({ desired, obs, dst }) => {
+    decide: ({ desired, obs, dst }) => {
       const { lastCluster } = obs.hub.drpc ?? {};
       const isNew = desired.spec.action === undefined && (lastCluster === undefined || lastCluster === dst);
-      return isNew ? go('2/0', undefined) : allow('2/0', 'neither cluster has a VolumeReplicationGroup');
+      return isNew
+        ? proceed('2/0', undefined)
+        : allowFailover('2/0', 'neither cluster has a VolumeReplicationGroup');
     },
   },
   '1/0': {
-    words:
+    description:
       'Stores are Unknown, or empty although the application was deployed: Stop. Stores are empty: Stop if the unreachable cluster is the destination, otherwise Continue. Stores have a primary: Continue if the action is unchanged and that primary is the destination and responds, otherwise AllowFailover',
-    judge: (facts) => {
-      const { store, dst, silent, wasDeployed, isSameAction } = facts;
+    decide: (facts) => {
+      const { store, dst, unreachable, wasDeployed, isSameAction } = facts;
       if (store === undefined) return { kind: 'store' };
       switch (store.kind) {
         case 'Unknown':
@@ -291,50 +319,52 @@ export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts
               'the application was deployed, but the S3 stores have no record of it',
               'StoreUnknown',
             );
-          return dst === undefined || silent.includes(dst)
-            ? stop('1/0', `${silent.join(', ')} does not respond`, 'ClusterUnreachable')
-            : go('1/0', undefined);
+          return dst === undefined || unreachable.includes(dst)
+            ? stop('1/0', `${unreachable.join(', ')} does not respond`, 'ClusterUnreachable')
+            : proceed('1/0', undefined);
         case 'Found': {
           if (!isSameAction)
-            return allow('1/0', 'the action in the spec differs from the last action performed');
-          const isHere = store.cluster === dst && dst !== undefined && !silent.includes(dst);
-          return isHere ? go('1/0', dst) : allow('1/0', `the S3 stores record a primary on ${store.cluster}`);
+            return allowFailover('1/0', 'the action in the spec differs from the last action performed');
+          const isHere = store.cluster === dst && dst !== undefined && !unreachable.includes(dst);
+          return isHere
+            ? proceed('1/0', dst)
+            : allowFailover('1/0', `the S3 stores record a primary on ${store.cluster}`);
         }
       }
     },
   },
   '1/1': {
-    words:
+    description:
       'The primary is on the destination: Continue if the action is unchanged and the stores have no newer primary elsewhere, otherwise Stop. In all other cases AllowFailover',
-    judge: (facts) => {
+    decide: (facts) => {
       const { store, dst, primaries, isSameAction, obs } = facts;
       if (dst === undefined || !primaries.includes(dst))
-        return allow('1/1', 'the only reachable cluster is not the primary that the spec requests');
+        return allowFailover('1/1', 'the only reachable cluster is not the primary that the spec requests');
       if (!isSameAction) return stop('1/1', 'the action in the spec differs from the last action performed');
       if (store === undefined) return { kind: 'store' };
-      const synced = found(obs, dst)?.vrg.lastGroupSyncTime ?? '';
+      const synced = foundVrgOf(obs, dst)?.vrg.lastGroupSyncTime ?? '';
       const isElsewhere = store.kind === 'Found' && store.cluster !== dst && store.at > synced;
       if (store.kind === 'Unknown')
         return stop('1/1', `no S3 store responds: ${store.message}`, 'StoreUnknown');
       return isElsewhere
         ? stop('1/1', `the S3 stores record a newer primary on ${store.cluster}`)
-        : go('1/1', dst);
+        : proceed('1/1', dst);
     },
   },
   '2/≥1': {
-    words:
+    description:
       'Two secondaries: Stop. Two primaries without dryRun: Stop with `TwoPrimaries`. A test copy: AllowFailover. The primary is on the destination and the action is unchanged: Continue. Otherwise AllowFailover',
-    judge: ({ primaries, secondaries, dst, isSameAction, obs, clusters }) => {
+    decide: ({ primaries, secondaries, dst, isSameAction, obs, clusters }) => {
       if (secondaries.length === 2) return stop('2/≥1', 'both clusters are secondary');
       if (primaries.length === 2) return stop('2/≥1', 'both clusters are primary', 'TwoPrimaries');
-      const tested = clusters.find((cluster) => found(obs, cluster)?.vrg.dryRun === true);
+      const tested = clusters.find((cluster) => foundVrgOf(obs, cluster)?.vrg.dryRun === true);
       if (tested !== undefined)
-        return allow(
+        return allowFailover(
           '2/≥1',
-          `${tested} runs a test copy: a Failover to ${otherOf(clusters, tested)} discards it`,
+          `${tested} runs a test copy: a Failover to ${otherClusterOf(clusters, tested)} discards it`,
         );
-      if (dst !== undefined && primaries.includes(dst) && isSameAction) return go('2/≥1', dst);
-      return allow(
+      if (dst !== undefined && primaries.includes(dst) && isSameAction) return proceed('2/≥1', dst);
+      return allowFailover(
         '2/≥1',
         `the primary is on ${primaries[0] ?? 'neither cluster'}, which does not match the spec`,
       );
@@ -342,9 +372,13 @@ export const ADOPTION: Record<AdoptionRow, { words: string; judge: (facts: Facts
   },
 };
 
-const go = (row: AdoptionRow, home: string | undefined): Outcome => ({ kind: 'Continue', row, home });
-const allow = (row: AdoptionRow, message: string): Outcome => ({ kind: 'AllowFailover', row, message });
-const stop = (row: AdoptionRow, message: string, reason?: Paused['reason']): Outcome => ({
+const proceed = (row: AdoptionRow, home: string | undefined): Outcome => ({ kind: 'Continue', row, home });
+const allowFailover = (row: AdoptionRow, message: string): Outcome => ({
+  kind: 'AllowFailover',
+  row,
+  message,
+});
+const stop = (row: AdoptionRow, message: string, reason?: PlacementPause['reason']): Outcome => ({
   kind: 'Stop',
   row,
   message,
@@ -358,29 +392,29 @@ export const destinationOf = ({
   preferredCluster,
 }: PlacementDesired): string | undefined => (action === 'Failover' ? failoverCluster : preferredCluster);
 
-function byTable(context: AdoptionContext): Adoption {
+function decideByRules(context: AdoptionContext): Adoption {
   const { obs, clusters, desired, plan } = context;
-  const answers = clusters.filter((cluster) => answerOf(obs, cluster).kind !== 'Unknown');
-  const vrgs = answers.filter((cluster) => found(obs, cluster) !== undefined);
+  const answers = clusters.filter((cluster) => clusterAnswerOf(obs, cluster).kind !== 'Unknown');
+  const vrgs = answers.filter((cluster) => foundVrgOf(obs, cluster) !== undefined);
   const { lastAction, lastCluster } = obs.hub.drpc ?? {};
   // Older Ramen releases do not record the last action.
   const [actionOfPrimary] = vrgs
-    .filter((cluster) => isPrimary(answerOf(obs, cluster)))
-    .map((cluster) => found(obs, cluster)?.vrg.action);
-  const facts: Facts = {
+    .filter((cluster) => isVrgPrimary(clusterAnswerOf(obs, cluster)))
+    .map((cluster) => foundVrgOf(obs, cluster)?.vrg.action);
+  const facts: AdoptionFacts = {
     ...context,
     dst: destinationOf(desired.spec),
-    primaries: vrgs.filter((cluster) => isPrimary(answerOf(obs, cluster))),
-    secondaries: vrgs.filter((cluster) => found(obs, cluster)?.vrg.replicationState === 'secondary'),
-    silent: clusters.filter((cluster) => !answers.includes(cluster)),
+    primaries: vrgs.filter((cluster) => isVrgPrimary(clusterAnswerOf(obs, cluster))),
+    secondaries: vrgs.filter((cluster) => foundVrgOf(obs, cluster)?.vrg.replicationState === 'secondary'),
+    unreachable: clusters.filter((cluster) => !answers.includes(cluster)),
     isSameAction: (lastAction ?? actionOfPrimary ?? '') === (desired.spec.action ?? ''),
     wasDeployed: lastCluster !== undefined || plan !== undefined,
   };
-  return ADOPTION[rowFor(answers.length, vrgs.length)].judge(facts);
+  return ADOPTION_RULES[adoptionRowFor(answers.length, vrgs.length)].decide(facts);
 }
 
 /** Selects the row by the number of clusters that respond and the number of VRGs found. */
-export function rowFor(answers: number, vrgs: number): AdoptionRow {
+export function adoptionRowFor(answers: number, vrgs: number): AdoptionRow {
   if (answers === 0) return '0';
   if (answers === 1) return vrgs === 0 ? '1/0' : '1/1';
   return vrgs === 0 ? '2/0' : '2/≥1';

@@ -2,7 +2,7 @@
 import type { PlacementUpdate } from './contract.js';
 
 /** The parts of an update that `kubectl get -w` and `kubectl wait` see. */
-export const lineOf = (update: PlacementUpdate): string =>
+export const statusLineOf = (update: PlacementUpdate): string =>
   `${columnsOf(update)}${update.conditions.Progressing?.status ?? ''}`;
 
 /** The same without the Progressing status, whose earlier values do not matter once it has changed. */
@@ -20,15 +20,16 @@ const columnsOf = ({ phase, progression, observedGeneration, conditions }: Place
  *
  * @param shown the status line of the last update that was sent
  */
-export function withUpdate(
+export function appendStatusUpdate(
   backlog: readonly PlacementUpdate[],
   update: PlacementUpdate,
   shown: string,
 ): PlacementUpdate[] {
   const last = backlog.at(-1);
   if (last === undefined) return [update];
-  const isWords = columnsOf(last) === columnsOf(update) || (backlog.length === 1 && lineOf(last) === shown);
-  if (!isWords) return [...backlog, update];
+  const differsOnlyInMessages =
+    columnsOf(last) === columnsOf(update) || (backlog.length === 1 && statusLineOf(last) === shown);
+  if (!differsOnlyInMessages) return [...backlog, update];
   const events = [...(last.events ?? []), ...(update.events ?? [])];
   const ended = [...(last.ended ?? []), ...(update.ended ?? [])];
   return [...backlog.slice(0, -1), { ...update, events, ended }];

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { clusterTurn } from './cluster-rules.js';
-import type { ClusterMemory, ClusterTurn } from './cluster-rules.js';
+import { decideDrClusterActions } from './cluster-rules.js';
+import type { ClusterMemory, DrClusterActions } from './cluster-rules.js';
 import type { DrClusterDesired } from './contract.js';
 import type { DrClusterObservation } from './contract-activities.js';
 
@@ -18,12 +18,12 @@ const observed = (more: Partial<DrClusterObservation> = {}): DrClusterObservatio
   maintenanceModes: [],
   ...more,
 });
-const turn = (
+const evaluate = (
   clusterFence: DrClusterDesired['clusterFence'],
   more: Partial<DrClusterObservation> = {},
   memory = FRESH,
-): ClusterTurn =>
-  clusterTurn(
+): DrClusterActions =>
+  decideDrClusterActions(
     observed(more),
     {
       generation: 3,
@@ -42,36 +42,42 @@ const mode = (claims: string[], staleClaims: string[] = []) => ({
 
 describe('a DRCluster', () => {
   it('is Validated once its S3 store can be listed, and gets a ManifestWork [P14.2]', () => {
-    expect(turn(undefined)).toMatchObject({
+    expect(evaluate(undefined)).toMatchObject({
       writes: [],
       update: { phase: 'Available', conditions: { Validated: { status: 'True', observedGeneration: 3 } } },
     });
     const missing = observed();
     delete missing.clusterWork;
     const spec = { s3ProfileName: 's3', digest: 'd' };
-    expect(clusterTurn(missing, { generation: 3, spec }, FRESH).writes).toEqual([{ kind: 'drCluster' }]);
+    expect(decideDrClusterActions(missing, { generation: 3, spec }, FRESH).writes).toEqual([
+      { kind: 'drCluster' },
+    ]);
     expect(
-      turn(undefined, { store: { kind: 'Failed', message: '403' } }).update.conditions.Validated,
+      evaluate(undefined, { store: { kind: 'Failed', message: '403' } }).update.conditions.Validated,
     ).toMatchObject({ status: 'False', reason: 's3ListFailed', message: '403' });
     // An observation that did not query the store keeps the previous result.
-    const unasked = observed();
-    delete unasked.store;
-    const later = clusterTurn(unasked, { generation: 3, spec }, { ...FRESH, store: { kind: 'Listed' } });
+    const withoutStoreCheck = observed();
+    delete withoutStoreCheck.store;
+    const later = decideDrClusterActions(
+      withoutStoreCheck,
+      { generation: 3, spec },
+      { ...FRESH, store: { kind: 'Listed' } },
+    );
     expect(later.update.conditions.Validated?.status).toBe('True');
   });
 
   it('is fenced through its peer, and reports Fenced once the view confirms it [P14.2]', () => {
-    const first = turn('Fenced');
+    const first = evaluate('Fenced');
     expect(first.writes).toEqual([{ kind: 'fence', state: 'Fenced', peer: 'west' }]);
     expect(first.update.conditions.Fenced?.status).toBe('False');
     const fence = { peer: 'west', uid: 'f', deleting: false, state: 'Fenced' };
-    expect(turn('Fenced', { fence }).update.phase).toBe('Fencing');
-    expect(turn('Fenced', { fence: { ...fence, result: 'Succeeded' } }).update).toMatchObject({
+    expect(evaluate('Fenced', { fence }).update.phase).toBe('Fencing');
+    expect(evaluate('Fenced', { fence: { ...fence, result: 'Succeeded' } }).update).toMatchObject({
       phase: 'Fenced',
       conditions: { Fenced: { status: 'True', observedGeneration: 3 } },
     });
     expect(
-      turn('Fenced', { fenceable: { ok: false, message: 'no cidrs' } }).update.conditions.Fenced,
+      evaluate('Fenced', { fenceable: { ok: false, message: 'no cidrs' } }).update.conditions.Fenced,
     ).toMatchObject({
       status: 'False',
       reason: 'FenceError',
@@ -80,51 +86,54 @@ describe('a DRCluster', () => {
   });
 
   it('is fenced and unfenced immediately by ManuallyFenced and ManuallyUnfenced [P14.2]', () => {
-    expect(turn('ManuallyFenced').update.conditions.Fenced?.status).toBe('True');
-    expect(turn('ManuallyUnfenced').update.conditions).toMatchObject({
+    expect(evaluate('ManuallyFenced').update.conditions.Fenced?.status).toBe('True');
+    expect(evaluate('ManuallyUnfenced').update.conditions).toMatchObject({
       Fenced: { status: 'False' },
       Clean: { status: 'True' },
     });
-    expect(turn('ManuallyFenced').writes).toEqual([]);
+    expect(evaluate('ManuallyFenced').writes).toEqual([]);
   });
 
   it('has its fence ManifestWork removed only after the view confirms the unfencing [P14.2]', () => {
     const fence = { peer: 'west', uid: 'f', deleting: false, state: 'Fenced', result: 'Succeeded' };
-    expect(turn('Unfenced', { fence }).writes).toEqual([{ kind: 'fence', state: 'Unfenced', peer: 'west' }]);
+    expect(evaluate('Unfenced', { fence }).writes).toEqual([
+      { kind: 'fence', state: 'Unfenced', peer: 'west' },
+    ]);
     const open = { ...fence, state: 'Unfenced' };
-    expect(turn('Unfenced', { fence: open }).removes).toEqual([
+    expect(evaluate('Unfenced', { fence: open }).removes).toEqual([
       { kind: 'fenceWork', peer: 'west', uid: 'f' },
     ]);
-    const after = turn('Unfenced', {}, { ...FRESH, wasFenced: true });
+    const after = evaluate('Unfenced', {}, { ...FRESH, wasFenced: true });
     expect(after.update).toMatchObject({ phase: 'Unfenced', conditions: { Clean: { status: 'True' } } });
   });
 
   it('stays fenced while unfencing could cause a split brain, and emits one Event [P14.2]', () => {
     const fence = { peer: 'west', uid: 'f', deleting: false, state: 'Fenced', result: 'Succeeded' };
-    const held = turn('Unfenced', { fence, heldBy: 'app/app' });
+    const held = evaluate('Unfenced', { fence, heldBy: 'app/app' });
     expect(held.writes).toEqual([]);
     expect(held.update.events).toMatchObject([{ reason: 'FenceHeld' }]);
-    expect(turn('Unfenced', { fence, heldBy: 'app/app' }, held.memory).update.events).toBeUndefined();
+    expect(evaluate('Unfenced', { fence, heldBy: 'app/app' }, held.memory).update.events).toBeUndefined();
   });
 
   it('drops claims that have no running plan, and reports its MaintenanceModes [P14.3]', () => {
-    const swept = turn(undefined, { maintenanceModes: [mode(['u1', 'u2'], ['u2'])] });
+    const swept = evaluate(undefined, { maintenanceModes: [mode(['u1', 'u2'], ['u2'])] });
     expect(swept.writes).toEqual([{ kind: 'sweepClaims', uids: ['u2'] }]);
     expect(swept.update.maintenanceModes).toEqual([
       { storageProvisioner: 'csi', targetID: 'rep-1', state: 'Completed', conditions: [] },
     ]);
-    expect(swept.moves).toBe(true);
+    expect(swept.isInProgress).toBe(true);
   });
 
   it('is not deleted while a DRPolicy references it, and then deletes its ManifestWork [P14.1]', () => {
-    expect(turn(undefined, { deleting: true }).isFree).toBe(false);
-    const going = turn(undefined, { deleting: true, policies: [] });
-    expect(going.removes).toEqual([{ kind: 'clusterWork', uid: 'w' }]);
-    expect(going.isFree).toBe(false);
+    expect(evaluate(undefined, { deleting: true }).canRelease).toBe(false);
+    const terminating = evaluate(undefined, { deleting: true, policies: [] });
+    expect(terminating.removes).toEqual([{ kind: 'clusterWork', uid: 'w' }]);
+    expect(terminating.canRelease).toBe(false);
     const gone: DrClusterObservation = observed({ deleting: true, policies: [] });
     delete gone.clusterWork;
     expect(
-      clusterTurn(gone, { generation: 3, spec: { s3ProfileName: 's3', digest: 'd' } }, FRESH).isFree,
+      decideDrClusterActions(gone, { generation: 3, spec: { s3ProfileName: 's3', digest: 'd' } }, FRESH)
+        .canRelease,
     ).toBe(true);
   });
 });

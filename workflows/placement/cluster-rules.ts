@@ -1,6 +1,6 @@
 /** Decides the writes and status of a DRCluster from an observation (P14.2, P14.3). Pure. */
 import type { DrClusterDesired, DrClusterUpdate, PlacementCondition, PlacementEvent } from './contract.js';
-import type { DrClusterObservation, Mutation, RemoveTask } from './contract-activities.js';
+import type { DrClusterObservation, PlacementMutation, RemoveTask } from './contract-activities.js';
 
 /** The state of a DRCluster that is kept between reconciles and carried across continue-as-new. */
 export interface ClusterMemory {
@@ -14,45 +14,45 @@ export interface ClusterMemory {
 }
 
 /** The result of one reconcile. */
-export interface ClusterTurn {
-  writes: Mutation[];
+export interface DrClusterActions {
+  writes: PlacementMutation[];
   removes: RemoveTask['target'][];
   update: DrClusterUpdate;
   memory: ClusterMemory;
   /** An operation is in progress, so the next poll comes soon. */
-  moves: boolean;
+  isInProgress: boolean;
   /** Cleanup is complete, and the finalizer can be removed. */
-  isFree: boolean;
+  canRelease: boolean;
 }
 
 interface Fencing {
   phase: NonNullable<DrClusterUpdate['phase']>;
   fenced?: PlacementCondition;
   clean?: PlacementCondition;
-  writes: Mutation[];
+  writes: PlacementMutation[];
   removes: RemoveTask['target'][];
-  moves: boolean;
+  isInProgress: boolean;
   event?: PlacementEvent;
 }
 
-export function clusterTurn(
+export function decideDrClusterActions(
   obs: DrClusterObservation,
   { generation, spec }: { generation: number; spec: DrClusterDesired },
   memory: ClusterMemory,
-): ClusterTurn {
+): DrClusterActions {
   const isRetiring = obs.deleting === true;
   // Deletion is blocked while a DRPolicy references the cluster (P14.1).
   const isHeld = obs.policies.length > 0;
-  if (isRetiring && !isHeld) return retiring(obs, generation, memory);
+  if (isRetiring && !isHeld) return deletionActions(obs, generation, memory);
   const store = obs.store ?? memory.store;
-  const fencing = fence(obs, spec, memory, generation);
+  const fencing = decideFencing(obs, spec, memory, generation);
   const stale = [...new Set(obs.maintenanceModes.flatMap(({ staleClaims }) => staleClaims))];
-  const writes: Mutation[] = [
+  const writes: PlacementMutation[] = [
     ...(obs.clusterWork === undefined ? [{ kind: 'drCluster' as const }] : []),
     ...(stale.length > 0 ? [{ kind: 'sweepClaims' as const, uids: stale }] : []),
     ...fencing.writes,
   ];
-  const validated = validation(obs, store, generation);
+  const validated = validatedCondition(obs, store, generation);
   const events = newEvents(memory, fencing.event);
   return {
     writes,
@@ -79,26 +79,26 @@ export function clusterTurn(
       wasFenced: fencing.phase !== 'Available' && fencing.phase !== 'Unfenced',
       told: fencing.event === undefined ? [] : [keyOf(fencing.event)],
     },
-    moves:
+    isInProgress:
       validated.status !== 'True' ||
-      fencing.moves ||
+      fencing.isInProgress ||
       obs.clusterWork === undefined ||
-      obs.maintenanceModes.some(isMoving),
-    isFree: false,
+      obs.maintenanceModes.some(isActivating),
+    canRelease: false,
   };
 }
 
 /** The result when reading the hub is forbidden: only that error is reported. */
-export const forbiddenTurn = (
+export const forbiddenDrClusterActions = (
   message: string,
   observedGeneration: number,
   memory: ClusterMemory,
-): ClusterTurn => ({
+): DrClusterActions => ({
   writes: [],
   removes: [],
   memory,
-  moves: true,
-  isFree: false,
+  isInProgress: true,
+  canRelease: false,
   update: {
     observedGeneration,
     conditions: { Validated: { status: 'False', reason: 'Forbidden', message, observedGeneration } },
@@ -106,7 +106,7 @@ export const forbiddenTurn = (
   },
 });
 
-const isMoving = ({ conditions, claims }: DrClusterObservation['maintenanceModes'][number]): boolean =>
+const isActivating = ({ conditions, claims }: DrClusterObservation['maintenanceModes'][number]): boolean =>
   claims.length > 0 &&
   !conditions.some(({ type, status }) => type === 'FailoverActivated' && status === 'True');
 
@@ -115,7 +115,11 @@ const keyOf = ({ reason, message }: PlacementEvent): string => `${reason}: ${mes
 const newEvents = ({ told }: ClusterMemory, event: PlacementEvent | undefined): PlacementEvent[] =>
   event === undefined || told.includes(keyOf(event)) ? [] : [event];
 
-function retiring(obs: DrClusterObservation, generation: number, memory: ClusterMemory): ClusterTurn {
+function deletionActions(
+  obs: DrClusterObservation,
+  generation: number,
+  memory: ClusterMemory,
+): DrClusterActions {
   const removes: RemoveTask['target'][] = [
     ...(obs.fence === undefined
       ? []
@@ -126,13 +130,13 @@ function retiring(obs: DrClusterObservation, generation: number, memory: Cluster
     writes: [],
     removes,
     memory,
-    moves: removes.length > 0,
-    isFree: removes.length === 0,
+    isInProgress: removes.length > 0,
+    canRelease: removes.length === 0,
     update: { observedGeneration: generation, conditions: {}, maintenanceModes: [] },
   };
 }
 
-function validation(
+function validatedCondition(
   obs: DrClusterObservation,
   store: ClusterMemory['store'],
   observedGeneration: number,
@@ -158,7 +162,7 @@ function validation(
   }
 }
 
-function fence(
+function decideFencing(
   obs: DrClusterObservation,
   { clusterFence }: DrClusterDesired,
   { wasFenced }: ClusterMemory,
@@ -170,7 +174,7 @@ function fence(
     message,
     observedGeneration,
   });
-  const nothing = { writes: [], removes: [], moves: false };
+  const nothing = { writes: [], removes: [], isInProgress: false };
   switch (clusterFence) {
     case 'ManuallyFenced':
       return {
@@ -194,15 +198,15 @@ function fence(
   }
 }
 
-type Conditioned = (status: 'True' | 'False', reason: string, message: string) => PlacementCondition;
+type ConditionBuilder = (status: 'True' | 'False', reason: string, message: string) => PlacementCondition;
 
-function fencing(obs: DrClusterObservation, condition: Conditioned): Fencing {
+function fencing(obs: DrClusterObservation, condition: ConditionBuilder): Fencing {
   const [peer] = obs.peers;
   const fail = (message: string): Fencing => ({
     phase: 'Fencing',
     writes: [],
     removes: [],
-    moves: false,
+    isInProgress: false,
     fenced: condition('False', 'FenceError', message),
   });
   if (!obs.fenceable.ok) return fail(obs.fenceable.message);
@@ -213,7 +217,7 @@ function fencing(obs: DrClusterObservation, condition: Conditioned): Fencing {
       phase: 'Fenced',
       writes: [],
       removes: [],
-      moves: false,
+      isInProgress: false,
       fenced: condition('True', 'Fenced', 'fenced'),
       clean: condition('False', 'Fenced', 'the cluster is fenced'),
     };
@@ -221,16 +225,16 @@ function fencing(obs: DrClusterObservation, condition: Conditioned): Fencing {
   return {
     phase: 'Fencing',
     removes: [],
-    moves: true,
+    isInProgress: true,
     writes: mustWrite ? [{ kind: 'fence', state: 'Fenced', peer: at?.peer ?? peer }] : [],
     fenced: condition('False', 'Fencing', at?.message ?? 'the cluster is being fenced'),
   };
 }
 
-function unfencing(obs: DrClusterObservation, condition: Conditioned, wasFenced: boolean): Fencing {
+function unfencing(obs: DrClusterObservation, condition: ConditionBuilder, wasFenced: boolean): Fencing {
   const at = obs.fence;
   if (at === undefined) {
-    const nothing = { writes: [], removes: [], moves: false };
+    const nothing = { writes: [], removes: [], isInProgress: false };
     if (!wasFenced) return { ...nothing, phase: 'Available' };
     return {
       ...nothing,
@@ -241,7 +245,7 @@ function unfencing(obs: DrClusterObservation, condition: Conditioned, wasFenced:
   }
   const base = {
     phase: 'Unfencing' as const,
-    moves: true,
+    isInProgress: true,
     clean: condition('False', 'Unfencing', 'the cluster is being unfenced'),
   };
   if (at.deleting)

@@ -2,12 +2,12 @@ import { ApplicationFailure, CancellationScope } from '@temporalio/workflow';
 import type { EntityEnd, EntityInput } from '../core/contract-entity.js';
 import { openEntity } from '../core/entity.js';
 import type { Entity } from '../core/entity.js';
-import { forbiddenBy, placementActivity } from './activities.js';
-import { clusterTurn, forbiddenTurn } from './cluster-rules.js';
-import type { ClusterMemory, ClusterTurn } from './cluster-rules.js';
+import { forbiddenMessageOf, placementActivity } from './activities.js';
+import { decideDrClusterActions, forbiddenDrClusterActions } from './cluster-rules.js';
+import type { ClusterMemory, DrClusterActions } from './cluster-rules.js';
 import type { DrClusterDesired, DrClusterUpdate, PlacementAuthority } from './contract.js';
 import { upgradeDrClusterMessages } from './upgrade-messages.js';
-import { pollAfter, timesOf } from './waits.js';
+import { pollAfter, withDefaultTimes } from './waits.js';
 
 /** Interval between checks of the S3 store (P14.2). */
 const STORE_MS = 600_000;
@@ -31,23 +31,25 @@ export async function drCluster(input: EntityInput<DrClusterDesired, ClusterMemo
     let memory: ClusterMemory = upgradeDrClusterMessages(
       input.carried?.state ?? { wasFenced: false, told: [] },
     );
-    let movesSince: number | undefined;
+    let inProgressSince: number | undefined;
     for (;;) {
-      const times = timesOf(entity.desired().spec.times);
-      const turn = await lookOnce(entity, memory, STORE_MS * times.pollScale);
-      memory = turn.memory;
-      shown.update = turn.update;
+      const times = withDefaultTimes(entity.desired().spec.times);
+      const actions = await reconcileOnce(entity, memory, STORE_MS * times.pollScale);
+      memory = actions.memory;
+      shown.update = actions.update;
       entity.touch();
-      if (turn.isFree) {
+      if (actions.canRelease) {
         await entity.release();
         return { kind: 'retired' };
       }
-      await carryOut(entity, turn);
-      if (entity.isLong()) await entity.carryOn(memory);
-      movesSince = turn.moves ? (movesSince ?? Date.now()) : undefined;
+      await applyActions(entity, actions);
+      if (entity.isHistoryLong()) await entity.continueAsNew(memory);
+      inProgressSince = actions.isInProgress ? (inProgressSince ?? Date.now()) : undefined;
       const poll =
-        movesSince === undefined ? STORE_MS * times.pollScale : pollAfter(Date.now() - movesSince, times);
-      await entity.news(poll);
+        inProgressSince === undefined
+          ? STORE_MS * times.pollScale
+          : pollAfter(Date.now() - inProgressSince, times);
+      await entity.waitForChange(poll);
     }
   });
 }
@@ -57,10 +59,14 @@ const authorityOf = (entity: ClusterEntity): PlacementAuthority<DrClusterDesired
   return { entity: entity.identity, desired: entity.desired(), ...(retire !== undefined && { retire }) };
 };
 
-async function lookOnce(entity: ClusterEntity, memory: ClusterMemory, storeMs: number): Promise<ClusterTurn> {
-  const isWell = memory.store?.kind === 'Listed' || memory.store?.kind === 'NoS3';
+async function reconcileOnce(
+  entity: ClusterEntity,
+  memory: ClusterMemory,
+  storeMs: number,
+): Promise<DrClusterActions> {
+  const isHealthy = memory.store?.kind === 'Listed' || memory.store?.kind === 'NoS3';
   const isDue =
-    memory.storeAt === undefined || Date.now() - memory.storeAt >= (isWell ? storeMs : storeMs / 20);
+    memory.storeAt === undefined || Date.now() - memory.storeAt >= (isHealthy ? storeMs : storeMs / 20);
   const observe = placementActivity(
     entity.identity,
     'placement.observeCluster',
@@ -68,31 +74,31 @@ async function lookOnce(entity: ClusterEntity, memory: ClusterMemory, storeMs: n
   );
   const desired = entity.desired();
   const obs = await observe({ authority: authorityOf(entity), store: isDue }).catch((error: unknown) => {
-    const message = forbiddenBy(error);
+    const message = forbiddenMessageOf(error);
     if (message === undefined) throw error;
     return message;
   });
-  if (typeof obs === 'string') return forbiddenTurn(obs, desired.generation, memory);
+  if (typeof obs === 'string') return forbiddenDrClusterActions(obs, desired.generation, memory);
   if ((obs.generation ?? Infinity) < desired.generation)
     throw ApplicationFailure.nonRetryable('the hub was rolled back to an earlier generation', 'HubPutBack');
   // A force-deleted object no longer exists.
   const deleting = obs.deleting ?? entity.retiring() !== undefined;
-  const turn = clusterTurn({ ...obs, deleting }, desired, {
+  const actions = decideDrClusterActions({ ...obs, deleting }, desired, {
     ...memory,
     ...(isDue && { storeAt: Date.now() }),
   });
   // Nothing is changed while Ramen's hub operator is running (P1.4).
-  return obs.leaseHeld ? { ...turn, writes: [], removes: [], isFree: false } : turn;
+  return obs.leaseHeld ? { ...actions, writes: [], removes: [], canRelease: false } : actions;
 }
 
-async function carryOut(entity: ClusterEntity, { writes, removes }: ClusterTurn): Promise<void> {
+async function applyActions(entity: ClusterEntity, { writes, removes }: DrClusterActions): Promise<void> {
   for (const mutation of writes) {
     const result = await placementActivity(
       entity.identity,
       'placement.write',
       `write ${mutation.kind}`,
     )({ authority: authorityOf(entity), site: {}, mutation });
-    refuseUnsealed(result);
+    throwIfUnsealed(result);
   }
   for (const target of removes) {
     const result = await placementActivity(
@@ -100,11 +106,11 @@ async function carryOut(entity: ClusterEntity, { writes, removes }: ClusterTurn)
       'placement.remove',
       `remove ${target.kind}`,
     )({ authority: authorityOf(entity), site: {}, target });
-    refuseUnsealed(result);
+    throwIfUnsealed(result);
   }
 }
 
-function refuseUnsealed(result: { kind: string; message?: string }): void {
+function throwIfUnsealed(result: { kind: string; message?: string }): void {
   if (result.kind === 'NotSealed')
     throw ApplicationFailure.nonRetryable(result.message ?? 'the request has no valid seal', 'NotSealed');
 }

@@ -1,7 +1,7 @@
 /** The table that decides what happens when the spec changes while a plan is running (P9). */
 import { stepAt } from './steps.js';
 import type { RunningPlan } from './state.js';
-import type { StepName } from './steps.js';
+import type { PlacementStepName } from './steps.js';
 
 /** The position of the running plan. */
 export type ConflictRow =
@@ -32,7 +32,7 @@ export type ConflictColumn =
   | 'delete';
 
 /** How the new request is handled. */
-export type Cell =
+export type ConflictResolution =
   /** The plan is already doing it. */
   | 'same'
   /** A new plan begins once the F1 gate passes. */
@@ -58,12 +58,12 @@ export type Cell =
   | 'refused';
 
 const cells = (
-  failoverTarget: Cell,
-  failoverOther: Cell,
-  relocateTarget: Cell,
-  relocateOther: Cell,
-  others: Partial<Record<'test' | 'revert' | 'delete', Cell>> = {},
-): Record<ConflictColumn, Cell> => ({
+  failoverTarget: ConflictResolution,
+  failoverOther: ConflictResolution,
+  relocateTarget: ConflictResolution,
+  relocateOther: ConflictResolution,
+  others: Partial<Record<'test' | 'revert' | 'delete', ConflictResolution>> = {},
+): Record<ConflictColumn, ConflictResolution> => ({
   failoverTarget,
   failoverOther,
   relocateTarget,
@@ -75,7 +75,7 @@ const cells = (
 });
 const DROPS = { delete: 'dropped' } as const;
 
-export const CONFLICTS: Record<ConflictRow, Record<ConflictColumn, Cell>> = {
+export const PLAN_CONFLICTS: Record<ConflictRow, Record<ConflictColumn, ConflictResolution>> = {
   // The target of a deploy is the primary cluster. In this row, the contract's "target" means the peer.
   'D1–D4': cells('after', 'gateReadBack', 'after', 'after', DROPS),
   'F1–F3': cells('same', 'dropped', 'after', 'dropped', DROPS),
@@ -106,14 +106,14 @@ export const CONFLICTS: Record<ConflictRow, Record<ConflictColumn, Cell>> = {
   Revert: cells('after', 'after', 'after', 'after'),
 };
 
-const DROPPABLE: ReadonlySet<StepName> = new Set(['F2', 'F3']);
+const DROPPABLE: ReadonlySet<PlacementStepName> = new Set(['F2', 'F3']);
 
 /**
  * Returns the table row for a running plan.
  *
  * @param cleared whether R3 has removed the decision: the write succeeded, or the decision was observed to be gone
  */
-export function rowOf(plan: RunningPlan, cleared: boolean): ConflictRow {
+export function conflictRowOf(plan: RunningPlan, cleared: boolean): ConflictRow {
   const name = stepAt(plan.sequence, plan.index);
   const { home, target } = plan.record;
   switch (plan.sequence) {
@@ -131,7 +131,7 @@ export function rowOf(plan: RunningPlan, cleared: boolean): ConflictRow {
     case 'promote':
     case 'failover':
       if (isBeforeRetaining(plan, name)) return 'F1–F3';
-      return isLettingGo(plan, name) ? 'F9–F10' : 'F4–F9';
+      return isReleasing(plan, name) ? 'F9–F10' : 'F4–F9';
     case 'relocate':
       switch (name) {
         case 'R2':
@@ -150,9 +150,9 @@ export function rowOf(plan: RunningPlan, cleared: boolean): ConflictRow {
   }
 }
 
-const isBeforeRetaining = ({ part }: RunningPlan, name: StepName | undefined): boolean =>
+const isBeforeRetaining = ({ part }: RunningPlan, name: PlacementStepName | undefined): boolean =>
   name !== undefined && (DROPPABLE.has(name) || (name === 'F4' && part === 'write'));
 
 /** Whether the retained decision may already have been removed. */
-const isLettingGo = ({ part }: RunningPlan, name: StepName | undefined): boolean =>
+const isReleasing = ({ part }: RunningPlan, name: PlacementStepName | undefined): boolean =>
   name === 'F10' || name === undefined || (name === 'F9' && part !== 'gate');

@@ -8,14 +8,20 @@
  * `R/last-app-deployment-cluster`, `R/app-namespace` and `R/test-failover-dryrun` (`null` removes one). It throws a
  * retryable error while another controller holds the Lease (P1.4).
  */
-import type { PlacementAuthority, PlacementAction, Resolve, Token, DrClusterDesired } from './contract.js';
+import type {
+  PlacementAuthority,
+  PlacementAction,
+  PlacementResolveRequest,
+  WriteToken,
+  DrClusterDesired,
+} from './contract.js';
 import type { EntityIdentity } from '../core/contract-entity.js';
 
 /**
  * The location of a placement's objects. Once known, it is the same in every call of a plan. The activity looks up
  * missing fields (P1.6, P4.1).
  */
-export interface Site {
+export interface PlacementSite {
   /** Namespace of the VRG on the managed clusters. */
   vrgNamespace?: string;
   /** Names of both clusters. Defaults to those in the DRPolicy, then to those in `D/plan`. */
@@ -26,7 +32,7 @@ export interface Site {
 
 export interface ObserveTask {
   authority: PlacementAuthority;
-  site: Site;
+  site: PlacementSite;
   /** The clusters to read. `[]` reads only the hub, and `both` reads both clusters of the site. */
   clusters: string[] | 'both';
   /**
@@ -35,7 +41,7 @@ export interface ObserveTask {
    */
   fresh: string[] | 'both';
   /** The token that each cluster's VRG is expected to carry. A result with this token or a higher one is fresh. */
-  awaited: Record<string, Token>;
+  awaited: Record<string, WriteToken>;
   /**
    * Sets `updateIntervalSeconds` of the views that are read to 1 or 30. `untilProtected` sets 1 if a view shows an
    * unprotected primary (P3.6).
@@ -51,7 +57,7 @@ export interface ObserveTask {
   mayRecall?: true;
 }
 
-export interface Observation {
+export interface PlacementObservation {
   /** When the observation was completed (RFC 3339). */
   at: string;
   hub: HubFacts;
@@ -89,7 +95,7 @@ export interface VrgFacts {
   generation: number;
   observedGeneration: number;
   /** Annotation `D/token`. */
-  token?: Token;
+  token?: WriteToken;
   /** Annotation `R/drpc-uid`. */
   drpcUid?: string;
   destinationCluster?: string;
@@ -160,13 +166,13 @@ export interface HubFacts {
     /** Clusters with a decision whose reason is RetainedForFailover. */
     retained: string[];
     /** The highest `D/token` of any PlacementDecision. */
-    token?: Token;
+    token?: WriteToken;
     stray: boolean;
   };
   /** Has an entry for both clusters of the site. */
   clusters: Record<string, HubClusterFacts>;
   /** The result of validating the spec (P2), if requested. */
-  judgement?: Judgement;
+  judgement?: PlacementValidation;
 }
 
 export interface DrpcFacts {
@@ -217,7 +223,7 @@ export interface WorkFacts {
   finalizers?: string[];
   /** `R/drpc-uid` in its VRG. */
   drpcUid?: string;
-  token?: Token;
+  token?: WriteToken;
   replicationState: string;
   action: string;
   dryRun: boolean;
@@ -236,7 +242,7 @@ export interface WorkFacts {
 }
 
 /** The result of validating the spec (P2), for the DRPC's generation at the time of the read. */
-export type Judgement =
+export type PlacementValidation =
   | { kind: 'Accepted'; generation: number; warnings: { reason: string; message: string }[] }
   | { kind: 'Awaited'; generation: number; message: string }
   | {
@@ -252,10 +258,10 @@ export type Judgement =
 
 export interface WriteTask<S = PlacementAuthority | PlacementAuthority<DrClusterDesired>> {
   authority: S;
-  site: Site;
+  site: PlacementSite;
   /** Set only for writes to VRGs and PlacementDecisions. */
-  token?: Token;
-  mutation: Mutation;
+  token?: WriteToken;
+  mutation: PlacementMutation;
   /** Allows cached reads, as in {@link ObserveTask}. */
   mayRecall?: true;
 }
@@ -274,7 +280,7 @@ export interface VrgWant {
   test?: 'true' | 'false';
 }
 
-export type Mutation =
+export type PlacementMutation =
   /** The ManifestWork of the application's namespace, with delete option Orphan. */
   | { kind: 'namespace'; cluster: string }
   /** ManifestWork of the VRG, and its view. */
@@ -308,7 +314,7 @@ export type WriteResult =
   /** The object already had this content and token, for example after a lost response. */
   | { kind: 'Unchanged' }
   /** The object has a higher token, so nothing was written. */
-  | { kind: 'Superseded'; token: Token }
+  | { kind: 'Superseded'; token: WriteToken }
   /** Update conflict after five attempts. The workflow retries. */
   | { kind: 'Conflict'; message: string }
   /** The object is being deleted. The workflow waits until it is gone. */
@@ -331,7 +337,7 @@ export type WriteResult =
 
 export interface RemoveTask<S = PlacementAuthority | PlacementAuthority<DrClusterDesired>> {
   authority: S;
-  site: Site;
+  site: PlacementSite;
   target:
     | { kind: 'vrgWork' | 'namespaceWork' | 'view'; cluster: string; uid: string }
     /** Finalizer and annotations of the Placement. */
@@ -354,7 +360,7 @@ export type RemoveResult =
 
 export interface StoreTask {
   authority: PlacementAuthority;
-  site: Site;
+  site: PlacementSite;
 }
 
 /** The newest primary recorded in any S3 profile of either cluster (P3.7). */
@@ -367,7 +373,7 @@ export type StoreAnswer =
       at: string;
       action: string;
       drpcUid?: string;
-      token?: Token;
+      token?: WriteToken;
       failoverIds: ReplicationId[];
       lastGroupSyncTime?: string;
     }
@@ -431,7 +437,7 @@ export interface DrClusterObservation {
  * one attempt.
  */
 export interface PlacementActivities {
-  'placement.observe': (task: ObserveTask) => Promise<Observation>;
+  'placement.observe': (task: ObserveTask) => Promise<PlacementObservation>;
   'placement.observeCluster': (task: ObserveClusterTask) => Promise<DrClusterObservation>;
   'placement.write': (task: WriteTask) => Promise<WriteResult>;
   'placement.remove': (task: RemoveTask) => Promise<RemoveResult>;
@@ -439,6 +445,6 @@ export interface PlacementActivities {
   /** Local activity that verifies the bridge's seal on a manual request (`sealedResolve`). */
   'placement.vouchResolve': (task: {
     entity: EntityIdentity;
-    resolve: Resolve;
+    resolve: PlacementResolveRequest;
   }) => Promise<{ kind: 'vouched' } | { kind: 'refused'; message: string }>;
 }

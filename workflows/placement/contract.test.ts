@@ -8,7 +8,7 @@ describe('the placement workflow contract', () => {
   });
 
   it('seals every field of a manual request, for one workflow [P16.1]', () => {
-    const said = {
+    const request = {
       verb: 'retry' as const,
       plan: 3,
       step: 'F5',
@@ -17,6 +17,6 @@ describe('the placement workflow contract', () => {
     };
     const entity = { workflowId: `${placementIdPrefix('c1')}ns/app/12345678/1`, uid: 'u' };
     expect(clusterIdPrefix('c1')).not.toBe(placementIdPrefix('c1'));
-    expect(sealedResolve(entity, { ...said, seal: 'x' })).toEqual({ ...entity, resolve: said });
+    expect(sealedResolve(entity, { ...request, seal: 'x' })).toEqual({ ...entity, resolve: request });
   });
 });

@@ -11,8 +11,12 @@
  *
  * The activities are declared in `contract-activities.ts`.
  */
-import type { PlacementAction, PlanAction, RecordedPlan } from '../../api/placement/recorded-plan.js';
-import type { StepRequest } from '../../api/placement/requests.js';
+import type {
+  PlacementAction,
+  PlacementPlanAction,
+  RecordedPlan,
+} from '../../api/placement/recorded-plan.js';
+import type { PlacementStepRequest } from '../../api/placement/requests.js';
 import type { Desired, EntityIdentity, Retirement } from '../core/contract-entity.js';
 
 export type { PlacementAction, RecordedPlan };
@@ -31,7 +35,7 @@ export const clusterIdPrefix = (cluster: string): string => `drcluster/${cluster
 
 /** Signals in addition to those that every entity handles. */
 export const PLACEMENT_SIGNALS = {
-  /** Carries a {@link Resolve}. An update with the same name returns a {@link ResolveOutcome}. */
+  /** Carries a {@link PlacementResolveRequest}. An update with the same name returns a {@link PlacementResolveOutcome}. */
   resolve: 'resolve',
 } as const;
 /** A query of `drPlacement` that takes no argument and returns {@link PlacementProgress}. */
@@ -100,7 +104,7 @@ export const PLACEMENT_TIMES: PlacementTimes = {
  * the requester. `skip` applies only to the steps listed in P11.3. `abandon` (P12.3) applies to a cluster or, during
  * deletion, to the plan (`what: 'plan'`).
  */
-export type Resolve = StepRequest & {
+export type PlacementResolveRequest = PlacementStepRequest & {
   /** Each ID is handled only once. */
   id: string;
   /** When the request was made (RFC 3339). */
@@ -110,15 +114,17 @@ export type Resolve = StepRequest & {
   seal: string;
 };
 
-export type ResolveOutcome = { kind: 'done'; message: string } | { kind: 'refused'; message: string };
+export type PlacementResolveOutcome =
+  | { kind: 'done'; message: string }
+  | { kind: 'refused'; message: string };
 
 /**
- * The content that the seal of a {@link Resolve} covers, with purpose `resolve`. It binds the request to one object and
+ * The content that the seal of a {@link PlacementResolveRequest} covers, with purpose `resolve`. It binds the request to one object and
  * one epoch.
  */
 export const sealedResolve = (
   { workflowId, uid }: Pick<EntityIdentity, 'workflowId' | 'uid'>,
-  { seal: _, ...resolve }: Omit<Resolve, 'seal'> & { seal?: string },
+  { seal: _, ...resolve }: Omit<PlacementResolveRequest, 'seal'> & { seal?: string },
 ): unknown => ({ workflowId, uid, resolve });
 
 /** The authorization for an effect. Activities verify its seals, their own workflow and the generation (P16). */
@@ -130,7 +136,7 @@ export interface PlacementAuthority<S = PlacementDesired> {
 }
 
 /** `<fence>.<plan>.<write>`, compared as numbers (P3.2). */
-export type Token = string;
+export type WriteToken = string;
 
 /** A condition as the workflow reports it. The bridge adds lastTransitionTime. */
 export interface PlacementCondition {
@@ -196,7 +202,7 @@ export interface PlanView {
   plan: number;
   fence: number;
   generation: number;
-  action: PlanAction;
+  action: PlacementPlanAction;
   sequence: RecordedPlan['sequence'];
   dryRun: boolean;
   home: string;

@@ -1,7 +1,7 @@
 /**
  * The context of a placement's reconcile loop, and the operations that all its parts share. The loop adopts, evaluates
  * the latest request, repairs drift, runs the plan and waits. It does not depend on Temporal: all side effects go
- * through {@link Effects}, so tests can run it against two in-memory clusters.
+ * through {@link PlacementEffects}, so tests can run it against two in-memory clusters.
  */
 import type { Desired, Retirement } from '../core/contract-entity.js';
 import type {
@@ -10,35 +10,46 @@ import type {
   PlacementEvent,
   PlacementTimes,
   PlacementUpdate,
-  Resolve,
-  Token,
+  PlacementResolveRequest,
+  WriteToken,
 } from './contract.js';
 import type {
-  Mutation,
-  Observation,
+  PlacementMutation,
+  PlacementObservation,
   ObserveTask,
   RemoveResult,
   RemoveTask,
   StoreAnswer,
   WriteResult,
 } from './contract-activities.js';
-import { answerOf, found, isSecondaryProven } from './facts.js';
+import { clusterAnswerOf, foundVrgOf, isSecondaryProven } from './facts.js';
 import { REFUSED_MEANWHILE } from '../../api/placement/control.js';
-import { workName } from '../../api/placement/names.js';
-import { compareTokens, formatToken, parseToken } from '../../api/placement/token.js';
-import { knownDecision, stepNameOf, summaryOf } from './plan.js';
+import { vrgWorkName } from '../../api/placement/names.js';
+import { compareFencingTokens, formatFencingToken, parseFencingToken } from '../../api/placement/token.js';
+import { knownDecision, stepNameOf, stepSummaryOf } from './plan.js';
 import type { PlacementState } from './state.js';
-import { updateOf } from './status.js';
+import { buildPlacementUpdate } from './status.js';
 import type { StuckReason } from './terms.js';
-import { adviceOf, boundMs, patientPollAfter, pollAfter, timesOf, wayOutOfPause } from './waits.js';
-import type { Step } from './steps.js';
+import {
+  stuckAdviceFor,
+  boundMs,
+  slowPollAfter,
+  pollAfter,
+  withDefaultTimes,
+  pauseAdviceFor,
+} from './waits.js';
+import type { PlacementStep } from './steps.js';
 
 /** The side effects of a placement. */
-export interface Effects {
+export interface PlacementEffects {
   /** The current time in milliseconds. */
   now: () => number;
-  observe: (task: Omit<ObserveTask, 'authority' | 'site'>, summary: string) => Promise<Observation>;
-  write: (mutation: Mutation, token: Token | undefined, summary: string) => Promise<WriteResult>;
+  observe: (task: Omit<ObserveTask, 'authority' | 'site'>, summary: string) => Promise<PlacementObservation>;
+  write: (
+    mutation: PlacementMutation,
+    token: WriteToken | undefined,
+    summary: string,
+  ) => Promise<WriteResult>;
   remove: (target: RemoveTask['target'], summary: string) => Promise<RemoveResult>;
   store: (summary: string) => Promise<StoreAnswer>;
   /** Writes annotations and status, and resolves once they are stored. */
@@ -50,24 +61,24 @@ export interface Effects {
   /** Waits for a change or until the time has passed. `undefined` waits without a timer. */
   wait: (ms: number | undefined) => Promise<void>;
   /** A point at which the workflow may continue as new with this state. `ended` means that a plan has just ended. */
-  rest: (state: PlacementState, ended: boolean) => Promise<void>;
+  checkpoint: (state: PlacementState, ended: boolean) => Promise<void>;
   desired: () => Desired<PlacementDesired>;
   retiring: () => Retirement | undefined;
   /** Returns the manual requests received since the last call. */
-  words: () => Resolve[];
+  takeManualRequests: () => PlacementResolveRequest[];
 }
 
 /** The in-memory context of one placement. It is mutated in place. */
-export interface Life {
-  readonly effects: Effects;
+export interface PlacementContext {
+  readonly effects: PlacementEffects;
   readonly name: { namespace: string; name: string; uid: string };
   state: PlacementState;
   /** The latest observation. */
-  obs?: Observation;
+  obs?: PlacementObservation;
   /** The pace of the views that the latest observation read. */
   pace?: ObserveTask['pace'];
   /** The latest result from each cluster, with the time at which it was read. */
-  answers: Observation['clusters'];
+  answers: PlacementObservation['clusters'];
   /** The response of the S3 stores for the current wait. */
   store?: StoreAnswer;
   /** The current wait, for `progress` and status. */
@@ -83,15 +94,15 @@ export interface Life {
     told?: string;
   };
   /** The plan position for which the latest observation was made. */
-  lookedFor?: string;
+  observedPosition?: string;
   /** The latest generation that was evaluated against the latest observation. */
-  judged: number;
+  evaluatedGeneration: number;
   /** Whether anything was written since the latest observation. */
   hasWritten?: boolean;
   /** When observed drift may be repaired or confirmed by a fresh read, in milliseconds (P3.8). */
-  mendAt?: number;
+  repairAt?: number;
   /** Descriptions of the drift that is waiting for repair. */
-  unmended?: string[];
+  unrepairedDrift?: string[];
   /** The next reconcile must run adoption. */
   mustAdopt: boolean;
   events: PlacementEvent[];
@@ -111,11 +122,17 @@ export class EpochOver extends Error {
   }
 }
 
-export const timesFor = ({ effects }: Life): PlacementTimes => timesOf(effects.desired().spec.times);
+export const placementTimesFor = ({ effects }: PlacementContext): PlacementTimes =>
+  withDefaultTimes(effects.desired().spec.times);
 
 /** Queues an Event for the next status update. */
-export function tell(life: Life, type: PlacementEvent['type'], reason: string, message: string): void {
-  life.events.push({ type, reason, message });
+export function queuePlacementEvent(
+  placement: PlacementContext,
+  type: PlacementEvent['type'],
+  reason: string,
+  message: string,
+): void {
+  placement.events.push({ type, reason, message });
 }
 
 /** Builds the Progressing condition (P10.4). */
@@ -125,18 +142,18 @@ function progressingOf({
   request,
   effects,
   name: object,
-}: Life): Omit<PlacementCondition, 'observedGeneration'> {
+}: PlacementContext): Omit<PlacementCondition, 'observedGeneration'> {
   const { running, paused, refused } = state;
   const name = running === undefined ? undefined : stepNameOf(running);
   if (running !== undefined && name !== undefined) {
-    const asked =
+    const pendingRequest =
       request === undefined ? '' : `; ${request.action} to ${request.target} is waiting: ${request.until}`;
     const refusal = refused === undefined ? '' : `${REFUSED_MEANWHILE}${refused.message}`;
     const reason = waiting?.reason === 'WaitingForOldHome' ? waiting.reason : name;
     return {
       status: 'True',
       reason,
-      message: `${waiting?.message ?? summaryOf(name, running)}${asked}${refusal}`,
+      message: `${waiting?.message ?? stepSummaryOf(name, running)}${pendingRequest}${refusal}`,
     };
   }
   // The plan is past its last step but has not ended, and a reverted test still shows the test's phase.
@@ -150,7 +167,7 @@ function progressingOf({
     return {
       status: 'False',
       reason: 'Paused',
-      message: `${paused.message}. ${wayOutOfPause({ ...object, plan: state.plan })}`,
+      message: `${paused.message}. ${pauseAdviceFor({ ...object, plan: state.plan })}`,
     };
   if (waiting !== undefined) return { status: 'True', reason: waiting.step, message: waiting.message };
   if (effects.retiring() !== undefined) return { status: 'True', reason: 'Deleting', message: '' };
@@ -160,52 +177,62 @@ function progressingOf({
 }
 
 /** Builds the current status update, and drains the queued Events and ended steps into it. */
-function takeUpdate(life: Life): { update: PlacementUpdate; isNew: boolean } {
-  const lasting = updateOf(life.state, progressingOf(life));
+function takeUpdate(placement: PlacementContext): { update: PlacementUpdate; isNew: boolean } {
+  const lasting = buildPlacementUpdate(placement.state, progressingOf(placement));
   const text = JSON.stringify(lasting);
-  const isNew = text !== life.sent || life.events.length > 0 || life.ended.length > 0;
-  life.sent = text;
-  return { update: { ...lasting, events: life.events.splice(0), ended: life.ended.splice(0) }, isNew };
+  const isNew = text !== placement.sent || placement.events.length > 0 || placement.ended.length > 0;
+  placement.sent = text;
+  return {
+    update: { ...lasting, events: placement.events.splice(0), ended: placement.ended.splice(0) },
+    isNew,
+  };
 }
 
 /** Mirrors the current status if it has changed (P10.1). */
-export function show(life: Life): void {
-  const { update, isNew } = takeUpdate(life);
-  if (isNew) life.effects.mirror(update);
+export function mirrorPlacementStatus(placement: PlacementContext): void {
+  const { update, isNew } = takeUpdate(placement);
+  if (isNew) placement.effects.mirror(update);
 }
 
 /** Writes annotations together with the status, and waits until they are stored. */
-export async function record(life: Life, annotations: Record<string, string | null>): Promise<void> {
-  await life.effects.record(annotations, takeUpdate(life).update);
+export async function recordPlacementAnnotations(
+  placement: PlacementContext,
+  annotations: Record<string, string | null>,
+): Promise<void> {
+  await placement.effects.record(annotations, takeUpdate(placement).update);
 }
 
 /**
  * Returns the next token. Each write attempt has its own, so that a write whose response was lost can be recognized
  * (P3.2).
  */
-export function nextToken({ state }: Life): Token {
+export function nextToken({ state }: PlacementContext): WriteToken {
   state.writes += 1;
-  return formatToken({ fence: state.fence, plan: state.plan, write: state.writes });
+  return formatFencingToken({ fence: state.fence, plan: state.plan, write: state.writes });
 }
 
-const TOKENED: ReadonlySet<Mutation['kind']> = new Set(['vrg', 'decision', 'adopt']);
+const KINDS_WITH_TOKEN: ReadonlySet<PlacementMutation['kind']> = new Set(['vrg', 'decision', 'adopt']);
 
-export type Written =
+export type PlacementWriteOutcome =
   /** For a write of decisions, `decision` is the hub's response. */
-  | { kind: 'done'; decision?: Observation['hub']['decision'] | undefined }
+  | { kind: 'done'; decision?: PlacementObservation['hub']['decision'] | undefined }
   | { kind: 'adopt' }
   | { kind: 'failed'; reason: StuckReason; message: string };
 
 /** Performs a write and, if it succeeds, records the written value in the state. */
-export async function write(life: Life, mutation: Mutation, summary: string): Promise<Written> {
-  const token = TOKENED.has(mutation.kind) ? nextToken(life) : undefined;
-  life.hasWritten = true;
-  delete life.lookedFor;
-  const result = await life.effects.write(mutation, token, summary);
+export async function writePlacementObject(
+  placement: PlacementContext,
+  mutation: PlacementMutation,
+  summary: string,
+): Promise<PlacementWriteOutcome> {
+  const token = KINDS_WITH_TOKEN.has(mutation.kind) ? nextToken(placement) : undefined;
+  placement.hasWritten = true;
+  delete placement.observedPosition;
+  const result = await placement.effects.write(mutation, token, summary);
   switch (result.kind) {
     case 'Written':
     case 'Unchanged':
-      remember(life, mutation, token ?? '');
+      remember(placement, mutation, token ?? '');
       return result.kind === 'Written' ? { kind: 'done', decision: result.decision } : { kind: 'done' };
     case 'Superseded':
     case 'OtherOwner':
@@ -224,7 +251,7 @@ export async function write(life: Life, mutation: Mutation, summary: string): Pr
   }
 }
 
-function remember({ state }: Life, mutation: Mutation, token: Token): void {
+function remember({ state }: PlacementContext, mutation: PlacementMutation, token: WriteToken): void {
   if (mutation.kind === 'vrg') {
     state.written[mutation.cluster] = { ...mutation.want, token };
   } else if (mutation.kind === 'decision') {
@@ -235,26 +262,27 @@ function remember({ state }: Life, mutation: Mutation, token: Token): void {
 }
 
 /** Updates the context and state from an observation. */
-export function learn(life: Life, obs: Observation): void {
-  const { state } = life;
-  life.obs = obs;
-  life.hasWritten = false;
-  if (obs.hub.drpc?.isStatusStale === true) life.sent = '';
+export function applyObservation(placement: PlacementContext, obs: PlacementObservation): void {
+  const { state } = placement;
+  placement.obs = obs;
+  placement.hasWritten = false;
+  if (obs.hub.drpc?.isStatusStale === true) placement.sent = '';
   state.vrgNamespace = obs.hub.vrgNamespace;
   if (state.clusters === undefined && obs.hub.policy !== undefined) state.clusters = obs.hub.policy.clusters;
   const decision = knownDecision({ state, obs });
   for (const cluster of Object.keys(obs.clusters)) {
-    life.answers[cluster] = { ...answerOf(obs, cluster), at: obs.at };
-    const vrg = found(obs, cluster)?.vrg;
+    placement.answers[cluster] = { ...clusterAnswerOf(obs, cluster), at: obs.at };
+    const vrg = foundVrgOf(obs, cluster)?.vrg;
     if (vrg?.replicationState === 'primary') state.replicationIds[cluster] = vrg.failoverIds;
     const isNamed = decision.current === cluster || decision.retained.includes(cluster);
-    if (!isNamed && isSecondaryProven(answerOf(obs, cluster))) state.placed[cluster] = false;
+    if (!isNamed && isSecondaryProven(clusterAnswerOf(obs, cluster))) state.placed[cluster] = false;
   }
 }
 
 /** Whether another controller has written with a higher fence than ours (P13.4). */
-export function isOverwritten({ state }: Life, obs: Observation): boolean {
-  const isHigher = (token: Token | undefined): boolean => (parseToken(token)?.fence ?? 0) > state.fence;
+export function isOverwritten({ state }: PlacementContext, obs: PlacementObservation): boolean {
+  const isHigher = (token: WriteToken | undefined): boolean =>
+    (parseFencingToken(token)?.fence ?? 0) > state.fence;
   return (
     isHigher(obs.hub.decision.token) ||
     Object.values(obs.clusters).some(
@@ -265,26 +293,30 @@ export function isOverwritten({ state }: Life, obs: Observation): boolean {
 }
 
 /** Whether the object's generation is lower than one that was already evaluated. */
-export const isRewound = ({ observed }: PlacementState, { hub }: Observation): boolean =>
-  (hub.drpc?.generation ?? observed) < observed;
+export const isGenerationRolledBack = (
+  { observed }: PlacementState,
+  { hub }: PlacementObservation,
+): boolean => (hub.drpc?.generation ?? observed) < observed;
 
 /** Whether the hub was rolled back, so that it shows an older state than the workflow has written (P3.8). */
-export const isPutBack = ({ state }: Life, obs: Observation): boolean =>
-  isRewound(state, obs) ||
+export const isHubRolledBack = ({ state }: PlacementContext, obs: PlacementObservation): boolean =>
+  isGenerationRolledBack(state, obs) ||
   (obs.hub.decision.token !== undefined &&
     state.decision !== undefined &&
-    compareTokens(obs.hub.decision.token, state.decision.token) < 0) ||
+    compareFencingTokens(obs.hub.decision.token, state.decision.token) < 0) ||
   Object.entries(state.written).some(([cluster, { token }]) => {
     const work = obs.hub.clusters[cluster]?.work;
-    return work?.token !== undefined && work.malformed !== true && compareTokens(work.token, token) < 0;
+    return (
+      work?.token !== undefined && work.malformed !== true && compareFencingTokens(work.token, token) < 0
+    );
   });
 
-export interface Waiting {
+export interface PlacementWait {
   reason: StuckReason;
   cluster?: string | undefined;
   awaited: string;
   seen: string;
-  bound: Step['bound'] | 'delete';
+  bound: PlacementStep['bound'] | 'delete';
   /** When the wait began, in milliseconds. */
   since: number;
   step: string;
@@ -298,26 +330,27 @@ export interface Waiting {
  * Reports a wait in status, as Stuck once it exceeds its time limit, and then waits for a change or the next poll
  * (P10.4, P11).
  */
-export async function waitFor(life: Life, waiting: Waiting): Promise<void> {
-  const { effects, state } = life;
-  const times = timesFor(life);
+export async function reportAndWait(placement: PlacementContext, waiting: PlacementWait): Promise<void> {
+  const { effects, state } = placement;
+  const times = placementTimesFor(placement);
   const age = effects.now() - waiting.since;
-  noteWait(life, waiting, age);
-  show(life);
-  await effects.rest(state, false);
-  const isPatient = waiting.endless === true && life.request === undefined && state.running?.isBack !== true;
-  await effects.wait(isPatient ? patientPollAfter(age, times) : pollAfter(age, times));
+  recordWait(placement, waiting, age);
+  mirrorPlacementStatus(placement);
+  await effects.checkpoint(state, false);
+  const isPatient =
+    waiting.endless === true && placement.request === undefined && state.running?.isBack !== true;
+  await effects.wait(isPatient ? slowPollAfter(age, times) : pollAfter(age, times));
 }
 
 /** Records the current wait, and sets or clears Stuck. */
-export function noteWait(life: Life, waiting: Waiting, age: number): void {
-  const { state, name, effects } = life;
-  const times = timesFor(life);
+export function recordWait(placement: PlacementContext, waiting: PlacementWait, age: number): void {
+  const { state, name, effects } = placement;
+  const times = placementTimesFor(placement);
   const { reason, cluster = '', awaited, seen, step, plan } = waiting;
   const message = `${step}: waiting until ${awaited}; last seen: ${seen}`;
   const waitReason =
     waiting.endless === true && reason === 'ClusterUnreachable' ? 'WaitingForOldHome' : reason;
-  life.waiting = { reason: waitReason, step, message };
+  placement.waiting = { reason: waitReason, step, message };
   const bound = boundMs(waiting.bound, times);
   const isOver =
     waiting.isFinal === true || (bound !== undefined && age >= bound && waiting.endless !== true);
@@ -325,41 +358,45 @@ export function noteWait(life: Life, waiting: Waiting, age: number): void {
     delete state.stuck;
     return;
   }
-  const work = workName(name.name, state.vrgNamespace ?? name.namespace);
-  const advice = adviceOf(reason, { ...name, cluster, work, step, plan });
+  const work = vrgWorkName(name.name, state.vrgNamespace ?? name.namespace);
+  const advice = stuckAdviceFor(reason, { ...name, cluster, work, step, plan });
   const since =
     state.stuck?.step === step && state.stuck.plan === plan
       ? state.stuck.since
       : new Date(waiting.since).toISOString();
-  const told = state.stuck?.reason === reason ? state.stuck.told : undefined;
+  const lastEventAt = state.stuck?.reason === reason ? state.stuck.told : undefined;
   const now = effects.now();
-  const isDue = told === undefined || now - told >= times.remind;
-  const at = new Date(isDue ? now : told).toISOString();
+  const isDue = lastEventAt === undefined || now - lastEventAt >= times.remind;
+  const at = new Date(isDue ? now : lastEventAt).toISOString();
   state.stuck = {
     reason,
     message: `${message} (as of ${at}). To fix: ${advice}`,
     since,
-    told: isDue ? now : told,
+    told: isDue ? now : lastEventAt,
     plan,
     step,
   };
-  if (isDue) tell(life, 'Warning', 'DRPCStuck', state.stuck.message);
+  if (isDue) queuePlacementEvent(placement, 'Warning', 'DRPCStuck', state.stuck.message);
 }
 
-export const openLife = (effects: Effects, name: Life['name'], state: PlacementState): Life => ({
+export const createPlacementContext = (
+  effects: PlacementEffects,
+  name: PlacementContext['name'],
+  state: PlacementState,
+): PlacementContext => ({
   effects,
   name,
   state,
   events: [],
   ended: [],
   sent: '',
-  judged: 0,
+  evaluatedGeneration: 0,
   answers: {},
   mustAdopt: state.fence === 0,
 });
 
-export function clearWait(life: Life): void {
-  delete life.waiting;
-  delete life.store;
-  delete life.state.stuck;
+export function clearWait(placement: PlacementContext): void {
+  delete placement.waiting;
+  delete placement.store;
+  delete placement.state.stuck;
 }

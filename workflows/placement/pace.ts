@@ -1,9 +1,9 @@
 /** How often agents refresh the views of a placement (P3.6). Pure. */
-import { clusterOf } from './checks.js';
+import { clusterForRole } from './checks.js';
 import type { PlacementTimes } from './contract.js';
 import { awaitsProtection, type ObserveTask } from './contract-activities.js';
-import { timesFor } from './life.js';
-import type { Life } from './life.js';
+import { placementTimesFor } from './life.js';
+import type { PlacementContext } from './life.js';
 import { stepNameOf } from './plan.js';
 
 /**
@@ -18,34 +18,37 @@ const AFTER_PLAN_MS = 60_000;
  * @param options.read the clusters whose views are read
  * @param options.isAsking whether a pending request needs fresh reads
  */
-export function paceFor(
-  life: Life,
+export function viewPaceFor(
+  placement: PlacementContext,
   { read, isAsking }: { read: readonly string[]; isAsking: boolean },
 ): Pick<ObserveTask, 'pace' | 'slowed'> {
-  const { running, clusters = [] } = life.state;
-  const now = life.effects.now();
-  const since = running?.since ?? (isAsking ? (life.request?.since ?? now) : undefined);
-  if (since === undefined) return { pace: now < watchedUntil(life) ? 'untilProtected' : 'slow' };
-  const pace = now - since < fastForMs(timesFor(life)) ? 'fast' : 'slow';
+  const { running, clusters = [] } = placement.state;
+  const now = placement.effects.now();
+  const since = running?.since ?? (isAsking ? (placement.request?.since ?? now) : undefined);
+  if (since === undefined) return { pace: now < watchedUntil(placement) ? 'untilProtected' : 'slow' };
+  const pace = now - since < fastForMs(placementTimesFor(placement)) ? 'fast' : 'slow';
   const slowed = clusters.filter((cluster) => !read.includes(cluster));
-  return { pace, ...(slowed.length > 0 && (pace === 'slow' || awaitsSilentHome(life)) && { slowed }) };
+  return {
+    pace,
+    ...(slowed.length > 0 && (pace === 'slow' || awaitsUnreachableOldPrimary(placement)) && { slowed }),
+  };
 }
 
 /** When an idle placement must reconcile again to slow down a fast view, or undefined if no view is fast. */
-export function slowDownAt(life: Life): number | undefined {
-  const { obs, pace } = life;
+export function slowDownAt(placement: PlacementContext): number | undefined {
+  const { obs, pace } = placement;
   const isFast = pace === 'untilProtected' && Object.values(obs?.clusters ?? {}).some(awaitsProtection);
-  return isFast ? watchedUntil(life) : undefined;
+  return isFast ? watchedUntil(placement) : undefined;
 }
 
 const fastForMs = ({ pollScale }: PlacementTimes): number => Math.max(3_600_000 * pollScale, 30_000);
 
-function watchedUntil({ state }: Life): number {
+function watchedUntil({ state }: PlacementContext): number {
   const endedAt = state.past[0]?.endedAt;
   return endedAt === undefined ? 0 : Date.parse(endedAt) + AFTER_PLAN_MS;
 }
 
-const awaitsSilentHome = ({ state: { running }, answers }: Life): boolean =>
+const awaitsUnreachableOldPrimary = ({ state: { running }, answers }: PlacementContext): boolean =>
   running !== undefined &&
   stepNameOf(running) === 'F8' &&
-  answers[clusterOf(running, 'old')]?.kind === 'Unknown';
+  answers[clusterForRole(running, 'old')]?.kind === 'Unknown';

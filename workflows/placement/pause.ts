@@ -1,15 +1,15 @@
 /** The behavior of a placement whose adoption is paused (P13.4). */
-import { answerOf, hasFinalSyncFlag, isSecondaryProven } from './facts.js';
-import { clearWait, learn, noteWait, show, timesFor } from './life.js';
-import type { Life } from './life.js';
-import { awaitedOf } from './plan.js';
-import { begin, keep, stayAt } from './planning.js';
-import { gateFor, homeOf, wishOf } from './requests.js';
-import type { Wish } from './state.js';
+import { clusterAnswerOf, hasFinalSyncFlag, isSecondaryProven } from './facts.js';
+import { clearWait, applyObservation, recordWait, mirrorPlacementStatus, placementTimesFor } from './life.js';
+import type { PlacementContext } from './life.js';
+import { expectedTokensOf } from './plan.js';
+import { beginPlan, archivePlan, beginPlanInPlace } from './planning.js';
+import { checkRequestGate, findSourceCluster, placementIntentOf } from './requests.js';
+import type { PlacementIntent } from './state.js';
 
 /** Reports the reason for the pause in status. */
-export function showPaused(life: Life): void {
-  const { state, effects } = life;
+export function reportPaused(placement: PlacementContext): void {
+  const { state, effects } = placement;
   if (state.paused === undefined) return;
   const { answer, message, reason, since } = state.paused;
   const observedGeneration = effects.desired().generation;
@@ -33,64 +33,65 @@ export function showPaused(life: Life): void {
       bound: 'none' as const,
       since,
     };
-    noteWait(life, { ...waiting, step: 'pause', plan: state.plan, isFinal: true }, 0);
+    recordWait(placement, { ...waiting, step: 'pause', plan: state.plan, isFinal: true }, 0);
   }
-  show(life);
+  mirrorPlacementStatus(placement);
 }
 
 /** Waits for a manual request or for the state of the clusters to change (P13.4). */
-export async function pausedTurn(life: Life): Promise<void> {
-  const { state, effects } = life;
+export async function reconcilePaused(placement: PlacementContext): Promise<void> {
+  const { state, effects } = placement;
   const { paused } = state;
   if (paused === undefined) return;
   const desired = effects.desired();
-  const wish = wishOf(desired, state);
-  if (wish?.action === 'Failover' && (paused.word || desired.generation > paused.generation)) {
-    if (await failoverAfterPause(life, wish)) return;
+  const intent = placementIntentOf(desired, state);
+  if (intent?.action === 'Failover' && (paused.word || desired.generation > paused.generation)) {
+    if (await failoverAfterPause(placement, intent)) return;
   }
   const isSuperseded = paused.reason === 'Superseded' && !paused.word;
-  showPaused(life);
-  await effects.rest(state, false);
-  await effects.wait(timesFor(life).repair);
+  reportPaused(placement);
+  await effects.checkpoint(state, false);
+  await effects.wait(placementTimesFor(placement).repair);
   // A plan with a higher fence is left alone until the user requests a retry.
-  if (!isSuperseded) life.mustAdopt = true;
+  if (!isSuperseded) placement.mustAdopt = true;
 }
 
-async function failoverAfterPause(life: Life, wish: Wish): Promise<boolean> {
-  const { state, effects } = life;
+async function failoverAfterPause(placement: PlacementContext, intent: PlacementIntent): Promise<boolean> {
+  const { state, effects } = placement;
   const { clusters } = state;
-  if (clusters?.includes(wish.to) !== true) return false;
+  if (clusters?.includes(intent.to) !== true) return false;
   const obs = await effects.observe(
     {
       clusters: 'both',
       fresh: 'both',
-      awaited: awaitedOf(state, clusters),
+      awaited: expectedTokensOf(state, clusters),
       pace: 'fast',
       judge: { deployed: true },
     },
-    `observe ${wish.to}`,
+    `observe ${intent.to}`,
   );
-  learn(life, obs);
+  applyObservation(placement, obs);
   const context = { state, desired: effects.desired(), obs, retiring: false };
   const isAccepted = obs.hub.judgement === undefined || obs.hub.judgement.kind === 'Accepted';
-  const home = homeOf(context, wish.to);
+  const home = findSourceCluster(context, intent.to);
   if (
     isAccepted &&
-    !wish.dryRun &&
-    hasFinalSyncFlag(obs, wish.to) &&
-    isSecondaryProven(answerOf(obs, home))
+    !intent.dryRun &&
+    hasFinalSyncFlag(obs, intent.to) &&
+    isSecondaryProven(clusterAnswerOf(obs, home))
   ) {
     // The request stays pending and is handled once this plan has ended.
     delete state.paused;
-    state.home = wish.to;
-    await stayAt(life, wish.to, 'relocate');
+    state.home = intent.to;
+    await beginPlanInPlace(placement, intent.to, 'relocate');
     return true;
   }
-  if (!isAccepted || hasFinalSyncFlag(obs, wish.to) || !gateFor(context, wish, home).ok) return false;
+  if (!isAccepted || hasFinalSyncFlag(obs, intent.to) || !checkRequestGate(context, intent, home).ok)
+    return false;
   delete state.paused;
-  clearWait(life);
-  const sequence = wish.dryRun ? 'test' : 'failover';
-  await begin(life, { sequence, wish, home });
+  clearWait(placement);
+  const sequence = intent.dryRun ? 'test' : 'failover';
+  await beginPlan(placement, { sequence, intent, home });
   return true;
 }
 
@@ -98,14 +99,14 @@ async function failoverAfterPause(life: Life, wish: Wish): Promise<boolean> {
  * Handles a write with a higher fence by another controller: adopts again, or pauses if it happens twice in a short
  * time (P13.4).
  */
-export function giveWay(life: Life): void {
-  const { state, effects } = life;
+export function yieldToHigherFence(placement: PlacementContext): void {
+  const { state, effects } = placement;
   const now = effects.now();
-  const times = timesFor(life);
+  const times = placementTimesFor(placement);
   const isSecond = state.raisedAt !== undefined && now - state.raisedAt < times.superseded;
   state.raisedAt = now;
   if (!isSecond) {
-    life.mustAdopt = true;
+    placement.mustAdopt = true;
     return;
   }
   state.paused = {
@@ -116,7 +117,7 @@ export function giveWay(life: Life): void {
     word: false,
     since: now,
   };
-  if (state.running !== undefined) keep(life, state.running, 'Abandoned');
+  if (state.running !== undefined) archivePlan(placement, state.running, 'Abandoned');
   delete state.running;
-  showPaused(life);
+  reportPaused(placement);
 }

@@ -14,32 +14,44 @@ import { listenForCancel } from '../core/cancel.js';
 import type { EntityEnd, EntityInput } from '../core/contract-entity.js';
 import { openEntity } from '../core/entity.js';
 import type { Entity } from '../core/entity.js';
-import { forbiddenBy, observeHub, placementActivity, vouchActivities, writeOnHub } from './activities.js';
+import {
+  forbiddenMessageOf,
+  observeHub,
+  placementActivity,
+  manualRequestActivities,
+  writeOnHub,
+} from './activities.js';
 import { PLACEMENT_PROGRESS_QUERY, PLACEMENT_SIGNALS } from './contract.js';
 import type {
   PlacementAuthority,
   PlacementDesired,
   PlacementProgress,
   PlacementUpdate,
-  Resolve,
-  ResolveOutcome,
+  PlacementResolveRequest,
+  PlacementResolveOutcome,
 } from './contract.js';
-import type { Site, WriteTask } from './contract-activities.js';
-import { EpochOver, openLife, show, tell, waitFor } from './life.js';
-import type { Effects, Life } from './life.js';
-import { look } from './look-after.js';
-import { progressOf } from './progress.js';
-import { startReporter, type Reporter } from './reporter.js';
-import { unknownPlacement } from './state.js';
+import type { PlacementSite, WriteTask } from './contract-activities.js';
+import {
+  EpochOver,
+  createPlacementContext,
+  mirrorPlacementStatus,
+  queuePlacementEvent,
+  reportAndWait,
+} from './life.js';
+import type { PlacementEffects, PlacementContext } from './life.js';
+import { reconcilePlacement } from './look-after.js';
+import { buildPlacementProgress } from './progress.js';
+import { startPlacementReporter, type PlacementReporter } from './reporter.js';
+import { initialPlacementState } from './state.js';
 import type { PlacementState } from './state.js';
 import { upgradePlacementMessages } from './upgrade-messages.js';
-import { refusalOf } from './words.js';
+import { validatePlacementManualRequest } from './words.js';
 
 /** The state that one workflow run passes to the next. */
 export interface PlacementCarried {
   state: PlacementState;
   /** Manual requests that have not been handled yet. */
-  words: Resolve[];
+  words: PlacementResolveRequest[];
   /** The last status sent, as JSON. */
   sent?: string;
 }
@@ -48,9 +60,11 @@ type PlacementEntity = Entity<PlacementDesired, PlacementCarried, PlacementUpdat
 
 const DEFAULT_MAX_EVENTS = 2000;
 /** While the bridge is unavailable, continue-as-new waits for unsent status until the history reaches this size. */
-const MAX_EVENTS_UNSAID = 20_000;
+const MAX_EVENTS_WITH_UNSENT_STATUS = 20_000;
 
-const resolveUpdate = defineUpdate<ResolveOutcome, [Resolve]>(PLACEMENT_SIGNALS.resolve);
+const resolveUpdate = defineUpdate<PlacementResolveOutcome, [PlacementResolveRequest]>(
+  PLACEMENT_SIGNALS.resolve,
+);
 const resolveSignal = defineSignal<[unknown]>(PLACEMENT_SIGNALS.resolve);
 const progressQuery = defineQuery<PlacementProgress | undefined>(PLACEMENT_PROGRESS_QUERY);
 
@@ -61,11 +75,11 @@ const progressQuery = defineQuery<PlacementProgress | undefined>(PLACEMENT_PROGR
 export async function drPlacement(
   input: EntityInput<PlacementDesired, PlacementCarried>,
 ): Promise<EntityEnd> {
-  const opened: { life?: Life } = {};
-  const words: Resolve[] = [...(input.carried?.state.words ?? [])];
-  listenForWords(input, words, opened);
+  const opened: { placement?: PlacementContext } = {};
+  const manualRequests: PlacementResolveRequest[] = [...(input.carried?.state.words ?? [])];
+  listenForManualRequests(input, manualRequests, opened);
   const cancel = listenForCancel(CancellationScope.current(), () => {
-    if (opened.life !== undefined) ignoreCancel(opened.life);
+    if (opened.placement !== undefined) ignoreCancel(opened.placement);
   });
   return CancellationScope.nonCancellable(async () => {
     const entity: PlacementEntity = await openEntity<PlacementDesired, PlacementCarried, PlacementUpdate>(
@@ -77,17 +91,17 @@ export async function drPlacement(
       },
     );
     const { state, sent = '' } = upgradePlacementMessages(
-      input.carried?.state ?? { state: unknownPlacement() },
+      input.carried?.state ?? { state: initialPlacementState() },
     );
-    const life = openLife(
-      effectsOf(entity, words, () => opened.life),
+    const placement = createPlacementContext(
+      createEffects(entity, manualRequests, () => opened.placement),
       entity.identity,
       state,
     );
-    life.sent = sent;
-    opened.life = life;
-    if (cancel.record !== undefined) ignoreCancel(life);
-    while (!(await lookOnce(life)));
+    placement.sent = sent;
+    opened.placement = placement;
+    if (cancel.record !== undefined) ignoreCancel(placement);
+    while (!(await reconcileOnce(placement)));
     return { kind: 'retired' };
   });
 }
@@ -96,16 +110,16 @@ export async function drPlacement(
  * Runs one reconcile, and returns true once the placement has been deleted. A forbidden read is reported in status and
  * retried.
  */
-async function lookOnce(life: Life): Promise<boolean> {
+async function reconcileOnce(placement: PlacementContext): Promise<boolean> {
   try {
-    return await look(life);
+    return await reconcilePlacement(placement);
   } catch (error) {
     if (error instanceof EpochOver) throw ApplicationFailure.nonRetryable(error.message, error.reason);
-    const seen = forbiddenBy(error);
+    const seen = forbiddenMessageOf(error);
     if (seen === undefined) throw error;
-    const { plan, stuck } = life.state;
+    const { plan, stuck } = placement.state;
     const since = stuck?.step === 'Observe' ? Date.parse(stuck.since) : Date.now();
-    await waitFor(life, {
+    await reportAndWait(placement, {
       reason: 'Forbidden',
       step: 'Observe',
       awaited: 'the hub can be read',
@@ -119,93 +133,112 @@ async function lookOnce(life: Life): Promise<boolean> {
   }
 }
 
-function listenForWords(
+function listenForManualRequests(
   { entity }: EntityInput<PlacementDesired, PlacementCarried>,
-  words: Resolve[],
-  opened: { life?: Life },
+  manualRequests: PlacementResolveRequest[],
+  opened: { placement?: PlacementContext },
 ): void {
-  const take = async (said: unknown): Promise<ResolveOutcome> => {
-    if (!isResolve(said)) return { kind: 'refused', message: 'the request must be retry, skip or abandon' };
-    const vouched = await vouchActivities()['placement.vouchResolve']({ entity, resolve: said });
-    if (vouched.kind === 'refused') return { kind: 'refused', message: vouched.message };
-    const { life } = opened;
+  const take = async (request: unknown): Promise<PlacementResolveOutcome> => {
+    if (!isResolve(request))
+      return { kind: 'refused', message: 'the request must be retry, skip or abandon' };
+    const verification = await manualRequestActivities()['placement.vouchResolve']({
+      entity,
+      resolve: request,
+    });
+    if (verification.kind === 'refused') return { kind: 'refused', message: verification.message };
+    const { placement } = opened;
     const refusal =
-      life === undefined ? undefined : refusalOf(life.state, said, life.effects.retiring() !== undefined);
+      placement === undefined
+        ? undefined
+        : validatePlacementManualRequest(
+            placement.state,
+            request,
+            placement.effects.retiring() !== undefined,
+          );
     // Queue rejected requests too, so that a user who set the annotation gets an Event.
-    words.push(said);
+    manualRequests.push(request);
     return refusal === undefined
       ? { kind: 'done', message: 'accepted' }
       : { kind: 'refused', message: refusal };
   };
-  setHandler(resolveSignal, async (said) => {
-    await CancellationScope.nonCancellable(() => take(said));
+  setHandler(resolveSignal, async (request) => {
+    await CancellationScope.nonCancellable(() => take(request));
   });
-  setHandler(resolveUpdate, (said) => CancellationScope.nonCancellable(() => take(said)));
-  setHandler(progressQuery, () => (opened.life === undefined ? undefined : progressOf(opened.life)));
+  setHandler(resolveUpdate, (request) => CancellationScope.nonCancellable(() => take(request)));
+  setHandler(progressQuery, () =>
+    opened.placement === undefined ? undefined : buildPlacementProgress(opened.placement),
+  );
 }
 
-const isResolve = (said: unknown): said is Resolve => {
-  if (!isObject(said) || typeof said.seal !== 'string') return false;
-  if (said.verb === 'abandon') return typeof said.what === 'string';
+const isResolve = (request: unknown): request is PlacementResolveRequest => {
+  if (!isObject(request) || typeof request.seal !== 'string') return false;
+  if (request.verb === 'abandon') return typeof request.what === 'string';
   return (
-    (said.verb === 'retry' || said.verb === 'skip') &&
-    typeof said.plan === 'number' &&
-    typeof said.step === 'string'
+    (request.verb === 'retry' || request.verb === 'skip') &&
+    typeof request.plan === 'number' &&
+    typeof request.step === 'string'
   );
 };
 
-function ignoreCancel(life: Life): void {
+function ignoreCancel(placement: PlacementContext): void {
   const back =
-    life.state.running === undefined
+    placement.state.running === undefined
       ? 'no plan is running'
-      : `to go back, set action: Failover and failoverCluster: ${life.state.running.record.home}`;
-  tell(life, 'Warning', 'CancelIgnored', `cancellation is ignored: ${back}`);
-  show(life);
+      : `to go back, set action: Failover and failoverCluster: ${placement.state.running.record.home}`;
+  queuePlacementEvent(placement, 'Warning', 'CancelIgnored', `cancellation is ignored: ${back}`);
+  mirrorPlacementStatus(placement);
 }
 
 /** Implements the effects with activities. */
-function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life | undefined): Effects {
+function createEffects(
+  entity: PlacementEntity,
+  manualRequests: PlacementResolveRequest[],
+  getPlacement: () => PlacementContext | undefined,
+): PlacementEffects {
   const { identity } = entity;
-  const reporter = startReporter(entity, indexing(entity, lifeOf));
+  const reporter = startPlacementReporter(entity, createSearchAttributeUpdater(entity, getPlacement));
   const flush = (): void => void reporter.flush();
   let isWaiting = false;
   const authority = (): PlacementAuthority => {
     const retire = entity.retiring();
     return { entity: identity, desired: entity.desired(), ...(retire !== undefined && { retire }) };
   };
-  const site = (): Site => {
-    const { vrgNamespace, clusters, plan = 0, home } = lifeOf()?.state ?? {};
+  const site = (): PlacementSite => {
+    const { vrgNamespace, clusters, plan = 0, home } = getPlacement()?.state ?? {};
     return {
       // Until the application is placed, an ApplicationSet may still appear and name a different namespace.
       ...((plan > 0 || home !== undefined) && { vrgNamespace }),
       ...(clusters !== undefined && { clusters }),
     };
   };
-  const who = (): { authority: PlacementAuthority; site: Site } => ({ authority: authority(), site: site() });
+  const taskBase = (): { authority: PlacementAuthority; site: PlacementSite } => ({
+    authority: authority(),
+    site: site(),
+  });
   return {
     now: () => Date.now(),
     observe(task, summary) {
-      entity.forgetLooks();
+      entity.clearRefreshSignals();
       const onSlow = (): void => (reporter.hasNewLine() ? flush() : undefined);
-      return observeHub({ ...who(), ...task }, { summary, onSlow });
+      return observeHub({ ...taskBase(), ...task }, { summary, onSlow });
     },
     write(mutation, token, summary) {
       const task: WriteTask = {
-        ...who(),
+        ...taskBase(),
         mutation,
         ...(token !== undefined && { token }),
-        ...(lifeOf()?.state.running !== undefined && { mayRecall: true }),
+        ...(getPlacement()?.state.running !== undefined && { mayRecall: true }),
       };
       // If a write is delayed, status must show which step it belongs to.
       return writeOnHub(task, { summary, onSlow: flush });
     },
     remove(target, summary) {
       flush();
-      return placementActivity(identity, 'placement.remove', summary)({ ...who(), target });
+      return placementActivity(identity, 'placement.remove', summary)({ ...taskBase(), target });
     },
     store(summary) {
       flush();
-      return placementActivity(identity, 'placement.store', summary)(who());
+      return placementActivity(identity, 'placement.store', summary)(taskBase());
     },
     record: reporter.record,
     mirror(update) {
@@ -216,43 +249,59 @@ function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life
     async wait(ms) {
       flush();
       isWaiting = true;
-      await entity.news(ms, () => words.length > 0);
+      await entity.waitForChange(ms, () => manualRequests.length > 0);
       isWaiting = false;
     },
-    rest: (state, ended) => carryOn(entity, { state, words, reporter, ended, sent: lifeOf()?.sent }),
+    checkpoint: (state, ended) =>
+      continueAsNewIfDue(entity, {
+        state,
+        words: manualRequests,
+        reporter,
+        ended,
+        sent: getPlacement()?.sent,
+      }),
     desired: entity.desired,
     retiring: entity.retiring,
-    words: () => words.splice(0),
+    takeManualRequests: () => manualRequests.splice(0),
   };
 }
 
-async function carryOn(
+async function continueAsNewIfDue(
   entity: PlacementEntity,
-  { state, words, sent, reporter, ended }: PlacementCarried & { reporter: Reporter; ended: boolean },
+  {
+    state,
+    words: manualRequests,
+    sent,
+    reporter,
+    ended,
+  }: PlacementCarried & { reporter: PlacementReporter; ended: boolean },
 ): Promise<void> {
   const { historyLength } = workflowInfo();
   const { maxEvents = DEFAULT_MAX_EVENTS } = entity.desired().spec;
-  const isDue = ended || historyLength >= maxEvents || entity.isLong();
-  if (!isDue || words.length > 0) return;
-  if (reporter.isBusy() && !ended && historyLength < MAX_EVENTS_UNSAID) return;
+  const isDue = ended || historyLength >= maxEvents || entity.isHistoryLong();
+  if (!isDue || manualRequests.length > 0) return;
+  if (reporter.isBusy() && !ended && historyLength < MAX_EVENTS_WITH_UNSENT_STATUS) return;
   // A cancellation during the flush adds an Event.
   do await reporter.flush();
   while (reporter.isBusy());
   // Pass the same array, not a copy, so that requests that arrive until the run ends are carried too.
-  await entity.carryOn({ state, words, sent });
+  await entity.continueAsNew({ state, words: manualRequests, sent });
 }
 
 /** Upserts search attributes, so that the Temporal Web UI can filter by policy, action and phase. */
-function indexing(entity: PlacementEntity, lifeOf: () => Life | undefined): () => void {
+function createSearchAttributeUpdater(
+  entity: PlacementEntity,
+  getPlacement: () => PlacementContext | undefined,
+): () => void {
   let shown = '';
   return () => {
     const { policy, searchAttributes, action } = entity.desired().spec;
-    const life = lifeOf();
-    if (searchAttributes !== true || life === undefined) return;
+    const placement = getPlacement();
+    if (searchAttributes !== true || placement === undefined) return;
     const values = {
       DrPlan: policy ?? '',
-      DrOperation: life.state.running?.record.action ?? action ?? 'Deploy',
-      DrPhase: life.state.shown.phase ?? '',
+      DrOperation: placement.state.running?.record.action ?? action ?? 'Deploy',
+      DrPhase: placement.state.shown.phase ?? '',
     };
     const text = JSON.stringify(values);
     if (text === shown) return;

@@ -1,16 +1,22 @@
 /** Begins, replaces, reverses, drops and ends plans (P4, P8, P9). */
 import type { PlacementAction, RecordedPlan } from './contract.js';
-import { clearWait, record, show, tell, write } from './life.js';
-import type { Life } from './life.js';
-import { rowOf } from './conflicts.js';
-import { workOf } from './facts.js';
-import { ANNOTATIONS, atStep, knownDecision, stepNameOf } from './plan.js';
-import type { RunningPlan, Shown, Wish } from './state.js';
-import { SEQUENCES } from './steps.js';
-import type { StepName } from './steps.js';
-import { showMoment } from './status.js';
-import type { Moment } from './status.js';
-import type { SequenceName } from './terms.js';
+import {
+  clearWait,
+  recordPlacementAnnotations,
+  mirrorPlacementStatus,
+  queuePlacementEvent,
+  writePlacementObject,
+} from './life.js';
+import type { PlacementContext } from './life.js';
+import { conflictRowOf } from './conflicts.js';
+import { vrgWorkOf } from './facts.js';
+import { RECORDED_ANNOTATIONS, atStep, knownDecision, stepNameOf } from './plan.js';
+import type { RunningPlan, PlacementStatusFields, PlacementIntent } from './state.js';
+import { PLACEMENT_SEQUENCES } from './steps.js';
+import type { PlacementStepName } from './steps.js';
+import { statusAtMoment } from './status.js';
+import type { StepMoment } from './status.js';
+import type { PlacementSequenceName } from './terms.js';
 import { goDuration } from './waits.js';
 
 /** The number of ended plans kept for the `progress` query. */
@@ -21,37 +27,37 @@ const MAX_PAST = 10;
  * to.
  */
 const isDroppable = (plan: RunningPlan, isCleared: boolean): boolean => {
-  const row = rowOf(plan, isCleared);
+  const row = conflictRowOf(plan, isCleared);
   return row === 'F1–F3' || row === 'R1–R2' || row === 'Test F1–F3';
 };
 
 /**
  * Begins a plan. A running plan is replaced, and is remembered for as long as the new one can still be dropped (I5).
  */
-export async function begin(
-  life: Life,
-  { sequence, wish, home }: { sequence: SequenceName; wish: Wish; home: string },
+export async function beginPlan(
+  placement: PlacementContext,
+  { sequence, intent, home }: { sequence: PlacementSequenceName; intent: PlacementIntent; home: string },
 ): Promise<void> {
-  const { state, effects } = life;
+  const { state, effects } = placement;
   const { running } = state;
-  const clusters = state.clusters ?? [home, wish.to];
+  const clusters = state.clusters ?? [home, intent.to];
   const now = effects.now();
-  if (running !== undefined) await supersede(life, running);
-  const isNew = running === undefined || !isDroppable(running, isDecisionGone(life, running));
-  const before = running === undefined || isNew ? memory(life) : running.before;
+  if (running !== undefined) await supersede(placement, running);
+  const isNew = running === undefined || !isDroppable(running, isDecisionGone(placement, running));
+  const before = running === undefined || isNew ? snapshotForDrop(placement) : running.before;
   const base = running === undefined ? undefined : isNew ? running : running.base;
   state.plan += 1;
   state.writes = 0;
   const plan: RunningPlan = {
     record: {
-      ...recordOf(life, wish, now),
+      ...recordOf(placement, intent, now),
       sequence,
       home,
-      target: wish.to,
+      target: intent.to,
       clusters,
       before:
         running === undefined || isNew || running.record.before.phase === ''
-          ? beforeOf(life, before.shown)
+          ? beforeOf(placement, before.shown)
           : running.record.before,
     },
     sequence,
@@ -65,15 +71,15 @@ export async function begin(
     before,
     ...(base !== undefined && { base }),
   };
-  state.settled = wish;
-  state.handled = Math.max(state.handled, wish.generation);
-  delete life.request;
+  state.settled = intent;
+  state.handled = Math.max(state.handled, intent.generation);
+  delete placement.request;
   state.shown = { ...state.shown, actionStartTime: new Date(now).toISOString() };
   delete state.shown.actionDuration;
-  enter(life, atStep(plan, 0, now));
+  enterStep(placement, atStep(plan, 0, now));
 }
 
-const STAYS = {
+const IN_PLACE_ACTIONS = {
   deploy: 'Deploy',
   failoverHome: 'Failover',
   relocateHome: 'Relocate',
@@ -84,24 +90,33 @@ const STAYS = {
  * Begins an unrequested plan that completes the application's setup on its current cluster. `relocate` does this by way
  * of Secondary.
  */
-export async function stayAt(life: Life, home: string, sequence: keyof typeof STAYS): Promise<void> {
-  const { state, effects } = life;
+export async function beginPlanInPlace(
+  placement: PlacementContext,
+  home: string,
+  sequence: keyof typeof IN_PLACE_ACTIONS,
+): Promise<void> {
+  const { state, effects } = placement;
   const { handled, settled } = state;
-  const wish = { generation: effects.desired().generation, action: STAYS[sequence], to: home, dryRun: false };
-  await begin(life, { sequence, wish, home });
-  if (sequence === 'relocate') await turn(life, wish);
+  const intent = {
+    generation: effects.desired().generation,
+    action: IN_PLACE_ACTIONS[sequence],
+    to: home,
+    dryRun: false,
+  };
+  await beginPlan(placement, { sequence, intent, home });
+  if (sequence === 'relocate') await reverseRelocate(placement, intent);
   state.handled = handled;
-  state.settled = settled ?? wish;
+  state.settled = settled ?? intent;
 }
 
-const memory = ({ state: { shown, settled } }: Life): RunningPlan['before'] => ({
+const snapshotForDrop = ({ state: { shown, settled } }: PlacementContext): RunningPlan['before'] => ({
   shown,
   ...(settled !== undefined && { settled }),
 });
 
 function recordOf(
-  { state, name, obs }: Life,
-  wish: Wish,
+  { state, name, obs }: PlacementContext,
+  intent: PlacementIntent,
   now: number,
 ): Omit<RecordedPlan, 'sequence' | 'home' | 'target' | 'clusters' | 'before'> {
   const { fence, plan } = state;
@@ -109,15 +124,15 @@ function recordOf(
     uid: name.uid,
     fence,
     plan,
-    generation: wish.generation,
-    action: wish.action,
-    dryRun: wish.dryRun,
+    generation: intent.generation,
+    action: intent.action,
+    dryRun: intent.dryRun,
     decision: obs === undefined ? { current: null, retained: [] } : knownDecision({ state, obs }),
     startedAt: new Date(now).toISOString(),
   };
 }
 
-function beforeOf({ obs }: Life, shown: Shown): RecordedPlan['before'] {
+function beforeOf({ obs }: PlacementContext, shown: PlacementStatusFields): RecordedPlan['before'] {
   const { lastAction, lastCluster, lastGroupSyncTime } = obs?.hub.drpc ?? {};
   return {
     phase: shown.phase ?? '',
@@ -131,49 +146,52 @@ const isAction = (text: string | undefined): text is PlacementAction =>
   text === 'Failover' || text === 'Relocate';
 
 /** Whether the decision that a relocate must remove is gone. */
-export function isDecisionGone({ obs }: Life, plan: RunningPlan): boolean {
+export function isDecisionGone({ obs }: PlacementContext, plan: RunningPlan): boolean {
   if (plan.sequence !== 'relocate') return false;
   if (stepNameOf(plan) === 'R3' && plan.part === 'proof') return true;
   return obs !== undefined && obs.hub.decision.current !== plan.record.home;
 }
 
-async function supersede(life: Life, running: RunningPlan): Promise<void> {
-  tell(
-    life,
+async function supersede(placement: PlacementContext, running: RunningPlan): Promise<void> {
+  queuePlacementEvent(
+    placement,
     'Normal',
     'DRPCRequestSuperseded',
     `plan ${running.record.plan} was superseded by a newer request`,
   );
-  keep(life, running, 'Dropped');
-  await letGoOfClaims(life, running);
+  archivePlan(placement, running, 'Dropped');
+  await releaseClaims(placement, running);
 }
 
-async function letGoOfClaims(life: Life, { claimed, record: { clusters } }: RunningPlan): Promise<void> {
+async function releaseClaims(
+  placement: PlacementContext,
+  { claimed, record: { clusters } }: RunningPlan,
+): Promise<void> {
   if (claimed.length === 0) return;
   // If this fails, the DRCluster's workflow removes the claim once no open plan holds it.
-  await write(life, { kind: 'release', clusters }, 'release MaintenanceModes');
+  await writePlacementObject(placement, { kind: 'release', clusters }, 'release MaintenanceModes');
 }
 
 /** Makes this the running plan, and reports the start of its current step. */
-export function enter(life: Life, plan: RunningPlan): void {
-  life.state.running = plan;
-  delete life.state.trouble;
-  clearWait(life);
-  shows(life, plan, 'enter');
+export function enterStep(placement: PlacementContext, plan: RunningPlan): void {
+  placement.state.running = plan;
+  delete placement.state.trouble;
+  clearWait(placement);
+  reportStepMoment(placement, plan, 'enter');
 }
 
 /** Updates status for a moment in the running plan's step. */
-export function shows(life: Life, plan: RunningPlan, at: Moment): void {
-  const { state, effects, obs } = life;
+export function reportStepMoment(placement: PlacementContext, plan: RunningPlan, at: StepMoment): void {
+  const { state, effects, obs } = placement;
   const isDiscovered = effects.desired().spec.isDiscovered === true;
   const isMetro = obs?.hub.policy?.isMetro === true;
-  state.shown = showMoment(state.shown, plan, at, { isDiscovered, isMetro });
-  show(life);
+  state.shown = statusAtMoment(state.shown, plan, at, { isDiscovered, isMetro });
+  mirrorPlacementStatus(placement);
 }
 
 /** Adds a plan to the list of ended plans. */
-export function keep(
-  { state, effects }: Life,
+export function archivePlan(
+  { state, effects }: PlacementContext,
   plan: RunningPlan,
   done: NonNullable<RecordedPlan['done']>,
 ): void {
@@ -196,20 +214,25 @@ export function keep(
 }
 
 /** Drops a plan that has made no lasting change, and resumes the plan that it replaced, if any (P9, I5). */
-export async function drop(life: Life): Promise<boolean> {
-  const { state } = life;
+export async function dropPlan(placement: PlacementContext): Promise<boolean> {
+  const { state } = placement;
   const { running } = state;
   if (running === undefined) return true;
   const { home } = running.record;
-  tell(life, 'Normal', 'DRPCRequestSuperseded', `plan ${running.record.plan} was dropped`);
-  await letGoOfClaims(life, running);
+  queuePlacementEvent(
+    placement,
+    'Normal',
+    'DRPCRequestSuperseded',
+    `plan ${running.record.plan} was dropped`,
+  );
+  await releaseClaims(placement, running);
   if (running.base !== undefined) {
-    keep(life, running, 'Dropped');
-    await resume(life, running);
+    archivePlan(placement, running, 'Dropped');
+    await resume(placement, running);
     return true;
   }
-  const isFlagged = state.written[home]?.prepareForFinalSync === true || prepared(life, home);
-  if (isFlagged && !isDecisionGone(life, running)) {
+  const isFlagged = state.written[home]?.prepareForFinalSync === true || prepared(placement, home);
+  if (isFlagged && !isDecisionGone(placement, running)) {
     const want = {
       replicationState: 'primary' as const,
       prepareForFinalSync: false,
@@ -217,34 +240,34 @@ export async function drop(life: Life): Promise<boolean> {
       dryRun: false,
       action: running.record.before.lastAction ?? ('' as const),
     };
-    const result = await write(
-      life,
+    const result = await writePlacementObject(
+      placement,
       { kind: 'vrg', cluster: home, want },
       `clear prepareForFinalSync on ${home}`,
     );
     if (result.kind !== 'done') return false;
   }
-  keep(life, running, 'Dropped');
+  archivePlan(placement, running, 'Dropped');
   delete state.running;
-  clearWait(life);
+  clearWait(placement);
   const { settled, shown } = running.before;
   state.shown = { ...shown };
   if (settled === undefined) delete state.settled;
   else state.settled = settled;
   state.last = { ...running.record, done: 'Dropped' };
-  await record(life, {
-    [ANNOTATIONS.plan]: JSON.stringify(state.last),
-    ...(running.record.dryRun && { [ANNOTATIONS.test]: null }),
+  await recordPlacementAnnotations(placement, {
+    [RECORDED_ANNOTATIONS.plan]: JSON.stringify(state.last),
+    ...(running.record.dryRun && { [RECORDED_ANNOTATIONS.test]: null }),
   });
   return true;
 }
 
-const prepared = ({ obs }: Life, home: string): boolean =>
-  obs !== undefined && workOf(obs, home)?.prepareForFinalSync === true;
+const prepared = ({ obs }: PlacementContext, home: string): boolean =>
+  obs !== undefined && vrgWorkOf(obs, home)?.prepareForFinalSync === true;
 
 /** Resumes a replaced plan under a new number. */
-async function resume(life: Life, dropped: RunningPlan): Promise<void> {
-  const { state, effects } = life;
+async function resume(placement: PlacementContext, dropped: RunningPlan): Promise<void> {
+  const { state, effects } = placement;
   const { base } = dropped;
   if (base === undefined) return;
   const now = effects.now();
@@ -260,58 +283,67 @@ async function resume(life: Life, dropped: RunningPlan): Promise<void> {
   delete renumbered.isBack;
   // The proof must carry the new plan number, so the step restarts. It detects work that is already done.
   const name = stepNameOf(base);
-  const index = base.isBack === true && isHeld(name) ? indexOf(base.sequence, 'F8') : base.index;
+  const index = base.isBack === true && isHeld(name) ? stepIndexOf(base.sequence, 'F8') : base.index;
   state.shown = { ...dropped.before.shown };
-  enter(life, atStep({ ...renumbered, steps: renumbered.steps.slice(0, -1) }, index, now));
-  await record(life, { [ANNOTATIONS.plan]: JSON.stringify(renumbered.record) });
+  enterStep(placement, atStep({ ...renumbered, steps: renumbered.steps.slice(0, -1) }, index, now));
+  await recordPlacementAnnotations(placement, {
+    [RECORDED_ANNOTATIONS.plan]: JSON.stringify(renumbered.record),
+  });
 }
 
-const isHeld = (name: StepName | undefined): boolean => name === 'F8' || name === 'F9';
+const isHeld = (name: PlacementStepName | undefined): boolean => name === 'F8' || name === 'F9';
 
-export const indexOf = (sequence: SequenceName, name: StepName): number =>
-  (SEQUENCES[sequence] as readonly StepName[]).indexOf(name);
+export const stepIndexOf = (sequence: PlacementSequenceName, name: PlacementStepName): number =>
+  (PLACEMENT_SEQUENCES[sequence] as readonly PlacementStepName[]).indexOf(name);
 
 /** Reverses a relocate: it finishes R5, then runs R6 to R8 with the source cluster as its target (P9.2). */
-export async function turn(life: Life, wish: Wish): Promise<void> {
-  const { state, effects } = life;
+export async function reverseRelocate(placement: PlacementContext, intent: PlacementIntent): Promise<void> {
+  const { state, effects } = placement;
   const { running } = state;
   if (running === undefined) return;
   const { home } = running.record;
   const now = effects.now();
-  const turned: RunningPlan = {
+  const reversed: RunningPlan = {
     ...running,
-    record: { ...running.record, target: home, action: wish.action, generation: wish.generation },
+    record: { ...running.record, target: home, action: intent.action, generation: intent.generation },
   };
-  state.settled = wish;
-  state.handled = Math.max(state.handled, wish.generation);
-  delete life.request;
-  tell(
-    life,
+  state.settled = intent;
+  state.handled = Math.max(state.handled, intent.generation);
+  delete placement.request;
+  queuePlacementEvent(
+    placement,
     'Normal',
     'DRPCTurned',
     `plan ${running.record.plan} is returning to ${home}, which is demoted to Secondary first`,
   );
   const name = stepNameOf(running);
   // R3 is read back first, because the decision must be gone before the volumes can be demoted.
-  if (name === 'R3' && running.part === 'proof') state.running = turned;
+  if (name === 'R3' && running.part === 'proof') state.running = reversed;
   else if (name === 'R2' || name === 'R3') {
-    const index = indexOf('relocate', 'R3');
-    enter(life, { ...atStep(turned, index, now), part: 'write' });
-  } else if (name === 'R4') enter(life, atStep(turned, indexOf('relocate', 'R5'), now));
-  else state.running = turned;
-  await record(life, { [ANNOTATIONS.plan]: JSON.stringify(turned.record) });
+    const index = stepIndexOf('relocate', 'R3');
+    enterStep(placement, { ...atStep(reversed, index, now), part: 'write' });
+  } else if (name === 'R4') enterStep(placement, atStep(reversed, stepIndexOf('relocate', 'R5'), now));
+  else state.running = reversed;
+  await recordPlacementAnnotations(placement, {
+    [RECORDED_ANNOTATIONS.plan]: JSON.stringify(reversed.record),
+  });
 }
 
 /** Reverses a failover: holds F8 and F9, and makes the source's manifest primary again if it was demoted (P9). */
-export async function goBack(life: Life): Promise<void> {
-  const { state, effects } = life;
+export async function reverseFailover(placement: PlacementContext): Promise<void> {
+  const { state, effects } = placement;
   const { running } = state;
   if (running === undefined) return;
   const { home, target } = running.record;
   const back: RunningPlan = { ...running, isBack: true };
   state.running =
-    stepNameOf(running) === 'F9' ? atStep(back, indexOf(running.sequence, 'F8'), effects.now()) : back;
-  tell(life, 'Normal', 'DRPCTurned', `plan ${running.record.plan} is returning from ${target} to ${home}`);
+    stepNameOf(running) === 'F9' ? atStep(back, stepIndexOf(running.sequence, 'F8'), effects.now()) : back;
+  queuePlacementEvent(
+    placement,
+    'Normal',
+    'DRPCTurned',
+    `plan ${running.record.plan} is returning from ${target} to ${home}`,
+  );
   if (state.written[home]?.replicationState !== 'secondary') return;
   const want = {
     replicationState: 'primary' as const,
@@ -320,7 +352,11 @@ export async function goBack(life: Life): Promise<void> {
     dryRun: false,
     action: 'Failover' as const,
   };
-  const result = await write(life, { kind: 'vrg', cluster: home, want }, `promote ${home} again`);
+  const result = await writePlacementObject(
+    placement,
+    { kind: 'vrg', cluster: home, want },
+    `promote ${home} again`,
+  );
   if (result.kind !== 'done' && state.running !== undefined) {
     // The next reconcile retries.
     delete state.running.isBack;
@@ -328,7 +364,7 @@ export async function goBack(life: Life): Promise<void> {
 }
 
 /** Cancels a reversal that is no longer requested, so that the plan continues to its target. */
-export function goOn({ state, effects }: Life): void {
+export function cancelReversal({ state, effects }: PlacementContext): void {
   const { running } = state;
   if (running?.isBack !== true) return;
   const { isBack: _, ...forward } = running;
@@ -337,22 +373,27 @@ export function goOn({ state, effects }: Life): void {
 }
 
 /** Promotes or reverts a test failover (P8.2, P8.3), as a new plan with the same source and target. */
-export function followTest(
-  life: Life,
+export function promoteOrRevertTest(
+  placement: PlacementContext,
   sequence: 'promote' | 'revert',
   generation: number,
-  wish?: Wish,
+  intent?: PlacementIntent,
 ): void {
-  const { state, effects, obs } = life;
+  const { state, effects, obs } = placement;
   const { running } = state;
   if (running === undefined) return;
   const now = effects.now();
-  keep(life, running, 'Completed');
+  archivePlan(placement, running, 'Completed');
   state.plan += 1;
   state.writes = 0;
   const { home, startedAt } = running.record;
   if (sequence === 'promote')
-    tell(life, 'Warning', 'DRPCFailingOver', `data written on ${home} since ${startedAt} will be lost`);
+    queuePlacementEvent(
+      placement,
+      'Warning',
+      'DRPCFailingOver',
+      `data written on ${home} since ${startedAt} will be lost`,
+    );
   const plan: RunningPlan = {
     ...running,
     record: {
@@ -370,23 +411,23 @@ export function followTest(
     skipped: [],
   };
   delete plan.base;
-  if (sequence === 'promote' && wish !== undefined) {
-    state.settled = wish;
-    state.handled = Math.max(state.handled, wish.generation);
+  if (sequence === 'promote' && intent !== undefined) {
+    state.settled = intent;
+    state.handled = Math.max(state.handled, intent.generation);
   }
   if (sequence === 'revert') state.handled = Math.max(state.handled, generation);
-  delete life.request;
-  enter(life, atStep(plan, 0, now));
+  delete placement.request;
+  enterStep(placement, atStep(plan, 0, now));
 }
 
-export function end(life: Life): void {
-  const { state, effects } = life;
+export function endPlan(placement: PlacementContext): void {
+  const { state, effects } = placement;
   const { running } = state;
   if (running === undefined) return;
-  keep(life, running, 'Completed');
+  archivePlan(placement, running, 'Completed');
   state.last = { ...running.record, done: 'Completed' };
   delete state.running;
-  clearWait(life);
+  clearWait(placement);
   if (running.sequence === 'revert') {
     const { settled, shown } = running.before;
     if (settled === undefined) delete state.settled;
@@ -397,13 +438,14 @@ export function end(life: Life): void {
     const actionDuration = goDuration(Math.max(0, effects.now() - Date.parse(running.record.startedAt)));
     state.shown = { ...state.shown, actionDuration };
   }
-  const event = ENDS[running.sequence];
-  if (event !== undefined) tell(life, 'Normal', event, `${running.record.target}: Completed`);
-  show(life);
+  const event = END_EVENT_REASONS[running.sequence];
+  if (event !== undefined)
+    queuePlacementEvent(placement, 'Normal', event, `${running.record.target}: Completed`);
+  mirrorPlacementStatus(placement);
 }
 
 /** The Event reasons that Ramen uses (P10.6). */
-const ENDS: Partial<Record<SequenceName, string>> = {
+const END_EVENT_REASONS: Partial<Record<PlacementSequenceName, string>> = {
   deploy: 'DRPCDeploySuccess',
   failover: 'DRPCFailoverSuccess',
   failoverHome: 'DRPCFailoverSuccess',
@@ -412,7 +454,7 @@ const ENDS: Partial<Record<SequenceName, string>> = {
   relocateHome: 'DRPCRelocationSuccess',
 };
 
-export const BEGINS: Partial<Record<SequenceName, string>> = {
+export const BEGIN_EVENT_REASONS: Partial<Record<PlacementSequenceName, string>> = {
   deploy: 'DRPCDeploying',
   failover: 'DRPCFailingOver',
   failoverHome: 'DRPCFailingOver',

@@ -1,10 +1,10 @@
 /** Builds the result of the `progress` query. Pure. */
 import type { PlacementProgress, PlanView } from './contract.js';
 import type { ClusterAnswer } from './contract-activities.js';
-import type { Life } from './life.js';
+import type { PlacementContext } from './life.js';
 import type { RunningPlan } from './state.js';
 
-export function progressOf({ state, request, answers }: Life): PlacementProgress {
+export function buildPlacementProgress({ state, request, answers }: PlacementContext): PlacementProgress {
   const { observed, home, running, past, paused, stuck } = state;
   return {
     generation: observed,

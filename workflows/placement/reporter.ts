@@ -6,14 +6,14 @@ import { CancellationScope } from '@temporalio/workflow';
 import { bridgeActivities } from '../core/bridge-activities.js';
 import type { EntityBridgeActivities } from '../core/contract-entity.js';
 import type { Entity } from '../core/entity.js';
-import { lineOf, withUpdate } from './backlog.js';
+import { statusLineOf, appendStatusUpdate } from './backlog.js';
 import type { PlacementUpdate } from './contract.js';
 
 /**
  * A failed report means that the bridge no longer accepts this workflow, so all later reports reject with the same
  * failure.
  */
-export interface Reporter {
+export interface PlacementReporter {
   /** Queues an update for the next report. */
   note: (update: PlacementUpdate) => void;
   /** Sends the queued updates. Call it before anything that may take a long time. It need not be awaited. */
@@ -29,17 +29,17 @@ export interface Reporter {
 }
 
 /** @param onSend called for each report */
-export function startReporter(
-  entity: Pick<Entity<unknown, never, PlacementUpdate>, 'identity' | 'release' | 'say'>,
+export function startPlacementReporter(
+  entity: Pick<Entity<unknown, never, PlacementUpdate>, 'identity' | 'release' | 'buildEnvelope'>,
   onSend: () => void,
-): Reporter {
+): PlacementReporter {
   const bridge = bridgeActivities<EntityBridgeActivities>(entity.identity, 'status');
   let backlog: PlacementUpdate[] = [];
   let last: Promise<void> = Promise.resolve();
   let open = 0;
   let line = '';
 
-  function inTurn(job: () => Promise<unknown>): Promise<void> {
+  function enqueue(job: () => Promise<unknown>): Promise<void> {
     open += 1;
     // This is also called from the cancellation handler.
     last = last
@@ -54,26 +54,27 @@ export function startReporter(
   async function send(): Promise<void> {
     const newest = backlog.pop();
     if (newest === undefined) return;
-    line = lineOf(newest);
+    line = statusLineOf(newest);
     onSend();
-    await bridge.mirror(entity.say(newest, backlog.splice(0)));
+    await bridge.mirror(entity.buildEnvelope(newest, backlog.splice(0)));
   }
 
   return {
     note(update) {
-      backlog = withUpdate(backlog, update, line);
+      backlog = appendStatusUpdate(backlog, update, line);
     },
-    flush: () => (backlog.length === 0 ? last : inTurn(send)),
-    hasNewLine: () => backlog.some((update) => lineOf(update) !== line || (update.events ?? []).length > 0),
+    flush: () => (backlog.length === 0 ? last : enqueue(send)),
+    hasNewLine: () =>
+      backlog.some((update) => statusLineOf(update) !== line || (update.events ?? []).length > 0),
     record: (annotations, update) =>
-      inTurn(() => {
-        const earlier = withUpdate(backlog.splice(0), update, line);
+      enqueue(() => {
+        const earlier = appendStatusUpdate(backlog.splice(0), update, line);
         const status = earlier.pop();
-        line = lineOf(update);
+        line = statusLineOf(update);
         onSend();
-        return bridge.record(entity.say({ annotations, status }, earlier));
+        return bridge.record(entity.buildEnvelope({ annotations, status }, earlier));
       }),
-    release: () => inTurn(() => send().then(entity.release)),
+    release: () => enqueue(() => send().then(entity.release)),
     isBusy: () => open > 0 || backlog.length > 0,
   };
 }

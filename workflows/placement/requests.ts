@@ -1,62 +1,62 @@
 /** Decides how to handle the latest request (P2, P8.2, P8.3, P9). Pure. */
-import { CONFLICTS, rowOf } from './conflicts.js';
-import type { Cell, ConflictColumn } from './conflicts.js';
+import { PLAN_CONFLICTS, conflictRowOf } from './conflicts.js';
+import type { ConflictResolution, ConflictColumn } from './conflicts.js';
 import type { Desired } from '../core/contract-entity.js';
 import type { PlacementAction, PlacementDesired } from './contract.js';
-import type { Observation } from './contract-activities.js';
+import type { PlacementObservation } from './contract-activities.js';
 import {
-  answerOf,
-  found,
-  holds,
-  isPrimary,
+  clusterAnswerOf,
+  foundVrgOf,
+  hasTrueCondition,
+  isVrgPrimary,
   isSecondaryProven,
-  otherOf,
-  seenOf,
-  whyHeld,
-  workOf,
+  otherClusterOf,
+  describeClusterAnswer,
+  describeDeletingWork,
+  vrgWorkOf,
 } from './facts.js';
-import { standingOn, stepNameOf } from './plan.js';
-import type { PlacementState, RunningPlan, Wish } from './state.js';
-import type { SequenceName, StuckReason } from './terms.js';
+import { clustersWithWorkload, stepNameOf } from './plan.js';
+import type { PlacementState, RunningPlan, PlacementIntent } from './state.js';
+import type { PlacementSequenceName, StuckReason } from './terms.js';
 
-export type Decision =
+export type PlacementRequestDecision =
   /** The request is already done or in progress. */
-  | { kind: 'handled'; settled?: Wish }
+  | { kind: 'handled'; settled?: PlacementIntent }
   /** A new plan replaces the running one, if any. */
-  | { kind: 'begin'; sequence: SequenceName; wish: Wish; home: string }
+  | { kind: 'begin'; sequence: PlacementSequenceName; intent: PlacementIntent; home: string }
   | { kind: 'drop' }
-  | { kind: 'turn'; wish: Wish }
+  | { kind: 'turn'; intent: PlacementIntent }
   | { kind: 'back' }
   | { kind: 'revert'; generation: number }
-  | { kind: 'promote'; wish: Wish }
+  | { kind: 'promote'; intent: PlacementIntent }
   | { kind: 'refused'; message: string }
   /** The request waits for the running plan or for its gate. */
   | {
       kind: 'wait';
-      wish: Wish;
-      wait: GateVerdict & { ok: false };
+      intent: PlacementIntent;
+      wait: RequestGateResult & { ok: false };
       names?: 'Failover';
       provision?: string;
       isBack?: true;
     };
 
 /** Whether a request may begin (F1, R1, P8.1). */
-export type GateVerdict =
+export type RequestGateResult =
   | { ok: true }
   | { ok: false; reason: StuckReason; cluster: string; seen: string; provision?: true };
 
-export interface RequestContext {
+export interface PlacementRequestContext {
   state: PlacementState;
   desired: Desired<PlacementDesired>;
-  obs: Observation;
+  obs: PlacementObservation;
   retiring: boolean;
 }
 
 /** The action that a spec requests, or undefined if it needs no plan. */
-export function wishOf(
+export function placementIntentOf(
   { generation, spec }: Desired<PlacementDesired>,
   state: PlacementState,
-): Wish | undefined {
+): PlacementIntent | undefined {
   const { action, failoverCluster, preferredCluster, dryRun } = spec;
   switch (action) {
     case 'Failover':
@@ -77,55 +77,65 @@ export function wishOf(
 
 const named = (cluster: string | undefined): string | undefined => (cluster === '' ? undefined : cluster);
 
-export const isSameWish = (a: Wish | undefined, b: Wish): boolean =>
+export const isSameIntent = (a: PlacementIntent | undefined, b: PlacementIntent): boolean =>
   a?.action === b.action && a.to === b.to && a.dryRun === b.dryRun;
 
 /** The clusters that need a fresh read before the latest request can be evaluated. */
-export function asksOf(state: PlacementState, desired: Desired<PlacementDesired>): string[] {
+export function freshReadsForRequest(state: PlacementState, desired: Desired<PlacementDesired>): string[] {
   if (desired.generation <= state.handled) return [];
-  const wish = wishOf(desired, state);
+  const intent = placementIntentOf(desired, state);
   const { running, clusters } = state;
-  if (wish === undefined || clusters === undefined || !clusters.includes(wish.to)) return [];
-  if (running === undefined && isSameWish(state.settled, wish)) return [];
-  if (running !== undefined && !WITH_GATE.has(cellOf(state, running, wish, desired, false))) return [];
-  switch (wish.action) {
+  if (intent === undefined || clusters === undefined || !clusters.includes(intent.to)) return [];
+  if (running === undefined && isSameIntent(state.settled, intent)) return [];
+  if (running !== undefined && !WITH_GATE.has(resolutionOf(state, running, intent, desired, false)))
+    return [];
+  switch (intent.action) {
     case 'Deploy':
       return [];
     case 'Failover':
-      if (running === undefined && wish.to === state.home) return [];
-      return wish.dryRun ? [...clusters] : [wish.to];
+      if (running === undefined && intent.to === state.home) return [];
+      return intent.dryRun ? [...clusters] : [intent.to];
     case 'Relocate':
-      return wish.to === state.home ? [] : [...clusters];
+      return intent.to === state.home ? [] : [...clusters];
   }
 }
 
-const WITH_GATE: ReadonlySet<Cell> = new Set(['gate', 'gateReadBack', 'gateExchanged', 'back']);
+const WITH_GATE: ReadonlySet<ConflictResolution> = new Set(['gate', 'gateReadBack', 'gateExchanged', 'back']);
 
-/** Evaluates the latest request. The observation must include the fresh reads from {@link asksOf}. */
-export function decide(context: RequestContext): Decision {
+/** Evaluates the latest request. The observation must include the fresh reads from {@link freshReadsForRequest}. */
+export function decidePlacementRequest(context: PlacementRequestContext): PlacementRequestDecision {
   const { state, desired, retiring } = context;
   const { running } = state;
-  if (retiring) return running === undefined ? { kind: 'handled' } : deleteWhile(context, running);
+  if (retiring) return running === undefined ? { kind: 'handled' } : decideDeletion(context, running);
   if (desired.generation <= state.handled) return { kind: 'handled' };
   if (running !== undefined && isTestOf(running)) {
-    const test = whileTesting(context, running);
+    const test = decideDuringTest(context, running);
     if (test !== undefined) return test;
   }
-  const wish = wishOf(desired, state);
-  if (wish === undefined) return { kind: 'handled' };
-  if (running !== undefined) return conflict(context, running, wish);
-  if (isSameWish(state.settled, wish)) return { kind: 'handled', settled: wish };
-  return idle(context, wish);
+  const intent = placementIntentOf(desired, state);
+  if (intent === undefined) return { kind: 'handled' };
+  if (running !== undefined) return resolveConflict(context, running, intent);
+  if (isSameIntent(state.settled, intent)) return { kind: 'handled', settled: intent };
+  return decideWhileIdle(context, intent);
 }
 
-function idle(context: RequestContext, wish: Wish): Decision {
+function decideWhileIdle(
+  context: PlacementRequestContext,
+  intent: PlacementIntent,
+): PlacementRequestDecision {
   const { state } = context;
-  switch (wish.action) {
+  switch (intent.action) {
     case 'Deploy':
-      return { kind: 'begin', sequence: 'deploy', wish, home: wish.to };
+      return { kind: 'begin', sequence: 'deploy', intent, home: intent.to };
     case 'Failover': {
-      if (wish.to === state.home) return { kind: 'begin', sequence: 'failoverHome', wish, home: wish.to };
-      return gated(context, wish, wish.dryRun ? 'test' : 'failover', homeOf(context, wish.to));
+      if (intent.to === state.home)
+        return { kind: 'begin', sequence: 'failoverHome', intent, home: intent.to };
+      return beginIfGatePasses(
+        context,
+        intent,
+        intent.dryRun ? 'test' : 'failover',
+        findSourceCluster(context, intent.to),
+      );
     }
     case 'Relocate': {
       if (state.home === undefined)
@@ -133,8 +143,9 @@ function idle(context: RequestContext, wish: Wish): Decision {
           kind: 'refused',
           message: 'spec.action is Relocate, but nothing is deployed yet; remove spec.action to deploy',
         };
-      if (wish.to === state.home) return { kind: 'begin', sequence: 'relocateHome', wish, home: wish.to };
-      return gated(context, wish, 'relocate', homeOf(context, wish.to));
+      if (intent.to === state.home)
+        return { kind: 'begin', sequence: 'relocateHome', intent, home: intent.to };
+      return beginIfGatePasses(context, intent, 'relocate', findSourceCluster(context, intent.to));
     }
   }
 }
@@ -142,39 +153,48 @@ function idle(context: RequestContext, wish: Wish): Decision {
 /**
  * Finds the source cluster: the recorded primary, else the decision, else the annotation, else the target's peer (F2).
  */
-export function homeOf({ state, obs }: RequestContext, target: string): string {
+export function findSourceCluster({ state, obs }: PlacementRequestContext, target: string): string {
   const [a, b] = state.clusters ?? [target, target];
   const candidates = [state.home, obs.hub.decision.current, obs.hub.drpc?.lastCluster];
   const known = candidates.find(
     (cluster) => cluster !== undefined && [a, b].includes(cluster) && cluster !== target,
   );
-  return known ?? otherOf([a, b], target);
+  return known ?? otherClusterOf([a, b], target);
 }
 
-function gated(context: RequestContext, wish: Wish, sequence: SequenceName, home: string): Decision {
-  const verdict = gateFor(context, wish, home);
-  if (verdict.ok) return { kind: 'begin', sequence, wish, home };
-  return { kind: 'wait', wish, wait: verdict, ...(verdict.provision === true && { provision: wish.to }) };
+function beginIfGatePasses(
+  context: PlacementRequestContext,
+  intent: PlacementIntent,
+  sequence: PlacementSequenceName,
+  home: string,
+): PlacementRequestDecision {
+  const result = checkRequestGate(context, intent, home);
+  if (result.ok) return { kind: 'begin', sequence, intent, home };
+  return { kind: 'wait', intent, wait: result, ...(result.provision === true && { provision: intent.to }) };
 }
 
 /** The gate of a request: F1, R1, and P8.1 for a test. */
-export function gateFor(context: RequestContext, wish: Wish, home: string): GateVerdict {
-  switch (wish.action) {
+export function checkRequestGate(
+  context: PlacementRequestContext,
+  intent: PlacementIntent,
+  home: string,
+): RequestGateResult {
+  switch (intent.action) {
     case 'Deploy':
       return { ok: true };
     case 'Failover': {
-      const target = failoverGate(context, wish.to);
-      return target.ok && wish.dryRun ? testGate(context, home) : target;
+      const target = failoverGate(context, intent.to);
+      return target.ok && intent.dryRun ? testGate(context, home) : target;
     }
     case 'Relocate':
-      return relocateGate(context, home, wish.to);
+      return relocateGate(context, home, intent.to);
   }
 }
 
 /** F1: a fresh read shows that the target is confirmed Secondary or already primary. */
-function failoverGate({ state, obs }: RequestContext, target: string): GateVerdict {
-  const answer = answerOf(obs, target);
-  const refuse = (reason: StuckReason, seen = seenOf(answer)): GateVerdict => ({
+function failoverGate({ state, obs }: PlacementRequestContext, target: string): RequestGateResult {
+  const answer = clusterAnswerOf(obs, target);
+  const refuse = (reason: StuckReason, seen = describeClusterAnswer(answer)): RequestGateResult => ({
     ok: false,
     reason,
     cluster: target,
@@ -184,56 +204,61 @@ function failoverGate({ state, obs }: RequestContext, target: string): GateVerdi
   if (answer.kind === 'Unknown') return refuse('ClusterUnreachable');
   if (policy?.isMetro === true && clusters[target]?.drCluster?.fenced === true)
     return refuse('TargetNotSecondary', `DRCluster ${target} is fenced`);
-  const work = workOf(obs, target);
-  if (work?.deleting === true) return refuse('WorkConflict', whyHeld(work));
+  const work = vrgWorkOf(obs, target);
+  if (work?.deleting === true) return refuse('WorkConflict', describeDeletingWork(work));
   if (answer.kind === 'Absent')
     return {
       ok: false,
       reason: 'TargetNotSecondary',
       cluster: target,
-      seen: seenOf(answer),
+      seen: describeClusterAnswer(answer),
       ...(answer.fresh && work === undefined && { provision: true as const }),
     };
   if (isSecondaryProven(answer)) return { ok: true };
   const { prepareForFinalSync, runFinalSync } = answer.vrg;
   // A primary whose decision was removed may be losing its volumes (P4.4b), so it must go through Secondary first.
-  const isStanding = standingOn({ state, obs }).includes(target);
+  const hasWorkload = clustersWithWorkload({ state, obs }).includes(target);
   const isFlagged = prepareForFinalSync || runFinalSync;
-  if (answer.fresh && isPrimary(answer) && isStanding && !isFlagged) return { ok: true };
+  if (answer.fresh && isVrgPrimary(answer) && hasWorkload && !isFlagged) return { ok: true };
   return refuse('TargetNotSecondary');
 }
 
 /**
  * R1: fresh reads show both clusters, a single primary, a confirmed Secondary on the target, and a protected source.
  */
-function relocateGate({ obs }: RequestContext, home: string, target: string): GateVerdict {
-  const there = answerOf(obs, target);
-  const here = answerOf(obs, home);
-  const refuse = (reason: StuckReason, cluster: string, seen: string): GateVerdict => ({
+function relocateGate({ obs }: PlacementRequestContext, home: string, target: string): RequestGateResult {
+  const targetAnswer = clusterAnswerOf(obs, target);
+  const sourceAnswer = clusterAnswerOf(obs, home);
+  const refuse = (reason: StuckReason, cluster: string, seen: string): RequestGateResult => ({
     ok: false,
     reason,
     cluster,
     seen,
   });
-  if (here.kind === 'Unknown' || !here.fresh)
+  if (sourceAnswer.kind === 'Unknown' || !sourceAnswer.fresh)
     return refuse(
       'ClusterUnreachable',
       home,
-      `${seenOf(here)}: use Failover to leave an unreachable cluster`,
+      `${describeClusterAnswer(sourceAnswer)}: use Failover to leave an unreachable cluster`,
     );
-  if (there.kind === 'Unknown') return refuse('ClusterUnreachable', target, seenOf(there));
-  if (isPrimary(here) && isPrimary(there))
+  if (targetAnswer.kind === 'Unknown')
+    return refuse('ClusterUnreachable', target, describeClusterAnswer(targetAnswer));
+  if (isVrgPrimary(sourceAnswer) && isVrgPrimary(targetAnswer))
     return refuse('TwoPrimaries', target, 'both VolumeReplicationGroups are primary');
-  const work = workOf(obs, target);
-  if (work?.deleting === true) return refuse('WorkConflict', target, whyHeld(work));
-  if (!isSecondaryProven(there)) return refuse('TargetNotSecondary', target, seenOf(there));
-  if (!isPrimary(here) || here.kind !== 'Found') return refuse('DataNotProtected', home, seenOf(here));
-  const missing = ['DataReady', 'ClusterDataProtected'].find((type) => !holds(here.vrg, type));
+  const work = vrgWorkOf(obs, target);
+  if (work?.deleting === true) return refuse('WorkConflict', target, describeDeletingWork(work));
+  if (!isSecondaryProven(targetAnswer))
+    return refuse('TargetNotSecondary', target, describeClusterAnswer(targetAnswer));
+  if (!isVrgPrimary(sourceAnswer) || sourceAnswer.kind !== 'Found')
+    return refuse('DataNotProtected', home, describeClusterAnswer(sourceAnswer));
+  const missing = ['DataReady', 'ClusterDataProtected'].find(
+    (type) => !hasTrueCondition(sourceAnswer.vrg, type),
+  );
   if (missing !== undefined)
     return refuse(
       'DataNotProtected',
       home,
-      here.vrg.conditions[missing]?.message ?? `${missing} is not True`,
+      sourceAnswer.vrg.conditions[missing]?.message ?? `${missing} is not True`,
     );
   if (obs.hub.policy?.isMetro === true && obs.hub.clusters[target]?.drCluster?.fenced === true)
     return refuse('TargetNotSecondary', target, `DRCluster ${target} is fenced`);
@@ -241,18 +266,18 @@ function relocateGate({ obs }: RequestContext, home: string, target: string): Ga
 }
 
 /** P8.1: the source is primary, protected and recently synced. */
-function testGate({ obs }: RequestContext, home: string): GateVerdict {
-  const vrg = found(obs, home)?.vrg;
-  const answer = answerOf(obs, home);
-  const refuse = (reason: StuckReason, seen: string): GateVerdict => ({
+function testGate({ obs }: PlacementRequestContext, home: string): RequestGateResult {
+  const vrg = foundVrgOf(obs, home)?.vrg;
+  const answer = clusterAnswerOf(obs, home);
+  const refuse = (reason: StuckReason, seen: string): RequestGateResult => ({
     ok: false,
     reason,
     cluster: home,
     seen,
   });
   if (vrg === undefined || answer.kind !== 'Found' || !answer.fresh)
-    return refuse('ClusterUnreachable', seenOf(answer));
-  if (!isPrimary(answer)) return refuse('DataNotProtected', seenOf(answer));
+    return refuse('ClusterUnreachable', describeClusterAnswer(answer));
+  if (!isVrgPrimary(answer)) return refuse('DataNotProtected', describeClusterAnswer(answer));
   if (!vrg.protected.ok) return refuse('DataNotProtected', vrg.protected.message);
   const interval = obs.hub.policy?.schedulingIntervalMs ?? 0;
   const synced = Date.parse(vrg.lastGroupSyncTime ?? '');
@@ -262,63 +287,67 @@ function testGate({ obs }: RequestContext, home: string): GateVerdict {
   return { ok: true };
 }
 
-function columnOf(wish: Wish, plan: RunningPlan): ConflictColumn {
-  if (wish.dryRun) return 'test';
-  const isTarget = wish.to === plan.record.target;
-  if (wish.action === 'Failover') return isTarget ? 'failoverTarget' : 'failoverOther';
+function columnOf(intent: PlacementIntent, plan: RunningPlan): ConflictColumn {
+  if (intent.dryRun) return 'test';
+  const isTarget = intent.to === plan.record.target;
+  if (intent.action === 'Failover') return isTarget ? 'failoverTarget' : 'failoverOther';
   return isTarget ? 'relocateTarget' : 'relocateOther';
 }
 
 /** Looks up the request in the conflict table (P9). */
-function cellOf(
+function resolutionOf(
   state: PlacementState,
   plan: RunningPlan,
-  wish: Wish,
+  intent: PlacementIntent,
   desired: Desired<PlacementDesired>,
   cleared: boolean,
-): Cell {
+): ConflictResolution {
   const column =
-    isTestOf(plan) && isRevertOf(desired.spec, plan) && !isTestWish(wish, plan)
+    isTestOf(plan) && isRevertOf(desired.spec, plan) && !isTestIntent(intent, plan)
       ? 'revert'
-      : columnOf(wish, plan);
-  const row = rowOf(plan, cleared);
-  const cell = CONFLICTS[row][column];
-  if (cell !== 'back') return cell;
+      : columnOf(intent, plan);
+  const row = conflictRowOf(plan, cleared);
+  const resolution = PLAN_CONFLICTS[row][column];
+  if (resolution !== 'back') return resolution;
   // The source may become primary again immediately only if its decision was never removed (P4.4c).
   const decision = state.decision;
   return decision === undefined || decision.retained.includes(plan.record.home) ? 'back' : 'gateExchanged';
 }
 
-function conflict(context: RequestContext, plan: RunningPlan, wish: Wish): Decision {
+function resolveConflict(
+  context: PlacementRequestContext,
+  plan: RunningPlan,
+  intent: PlacementIntent,
+): PlacementRequestDecision {
   const { state, desired } = context;
-  const cell = cellOf(state, plan, wish, desired, isCleared(context, plan));
-  const waitFor = (seen: string): Decision => ({
+  const resolution = resolutionOf(state, plan, intent, desired, isCleared(context, plan));
+  const waitFor = (seen: string): PlacementRequestDecision => ({
     kind: 'wait',
-    wish,
+    intent,
     wait: { ok: false, reason: 'WorkNotApplied', cluster: plan.record.target, seen },
   });
-  switch (cell) {
+  switch (resolution) {
     case 'same':
-      return { kind: 'handled', settled: wish };
+      return { kind: 'handled', settled: intent };
     case 'gate':
-      return gated(context, wish, sequenceFor(wish), otherHome(state, plan, wish));
+      return beginIfGatePasses(context, intent, sequenceFor(intent), otherHome(state, plan, intent));
     case 'gateReadBack':
       if (isReadingBack(plan)) return waitFor('the decision that was just written must be read back first');
-      return gated(context, wish, sequenceFor(wish), otherHome(state, plan, wish));
+      return beginIfGatePasses(context, intent, sequenceFor(intent), otherHome(state, plan, intent));
     case 'gateExchanged':
-      return gated(context, wish, sequenceFor(wish), plan.record.target);
+      return beginIfGatePasses(context, intent, sequenceFor(intent), plan.record.target);
     case 'dropped':
       return { kind: 'drop' };
     case 'turn':
-      return { kind: 'turn', wish };
+      return { kind: 'turn', intent };
     case 'back':
-      return goingBack(context, plan, wish);
+      return decideReversal(context, plan, intent);
     case 'after':
       return waitFor(`plan ${plan.record.plan} must finish first`);
     case 'afterEvent':
       return {
         kind: 'wait',
-        wish,
+        intent,
         names: 'Failover',
         wait: {
           ok: false,
@@ -328,34 +357,38 @@ function conflict(context: RequestContext, plan: RunningPlan, wish: Wish): Decis
         },
       };
     case 'promote':
-      return { kind: 'promote', wish };
+      return { kind: 'promote', intent };
     case 'revert':
-      return { kind: 'revert', generation: wish.generation };
+      return { kind: 'revert', generation: intent.generation };
     case 'refused':
-      return { kind: 'refused', message: TEST_WAYS };
+      return { kind: 'refused', message: TEST_IN_PROGRESS };
   }
 }
 
-const TEST_WAYS =
+const TEST_IN_PROGRESS =
   'a test failover is running: set dryRun: false to keep it, or restore the previous action and cluster to end it';
 
 /**
  * Reverses F4 to F9: first restores the source's manifest, then, once the source responds, begins a plan with the roles
  * swapped.
  */
-function goingBack(context: RequestContext, plan: RunningPlan, wish: Wish): Decision {
+function decideReversal(
+  context: PlacementRequestContext,
+  plan: RunningPlan,
+  intent: PlacementIntent,
+): PlacementRequestDecision {
   if (plan.isBack !== true) return { kind: 'back' };
-  const decision = gated(context, wish, 'failover', plan.record.target);
+  const decision = beginIfGatePasses(context, intent, 'failover', plan.record.target);
   return decision.kind === 'wait' ? { ...decision, isBack: true } : decision;
 }
 
-const sequenceFor = (wish: Wish): SequenceName =>
-  wish.action === 'Relocate' ? 'relocate' : wish.dryRun ? 'test' : 'failover';
+const sequenceFor = (intent: PlacementIntent): PlacementSequenceName =>
+  intent.action === 'Relocate' ? 'relocate' : intent.dryRun ? 'test' : 'failover';
 
 /** The source cluster of a plan that replaces another. */
-const otherHome = (state: PlacementState, { record }: RunningPlan, wish: Wish): string => {
+const otherHome = (state: PlacementState, { record }: RunningPlan, intent: PlacementIntent): string => {
   const home = state.home ?? record.home;
-  return home === wish.to ? otherOf(record.clusters, wish.to) : home;
+  return home === intent.to ? otherClusterOf(record.clusters, intent.to) : home;
 };
 
 /** Whether a decision is being written or has not been read back yet. */
@@ -368,7 +401,7 @@ function isReadingBack(plan: RunningPlan): boolean {
  * Whether the decision that R3 removes is gone, regardless of who removed it. No write of ours is in flight at this
  * point.
  */
-function isCleared({ obs }: RequestContext, plan: RunningPlan): boolean {
+function isCleared({ obs }: PlacementRequestContext, plan: RunningPlan): boolean {
   const name = stepNameOf(plan);
   if (plan.sequence !== 'relocate') return false;
   if (name === 'R3' && plan.part === 'proof') return true;
@@ -378,7 +411,8 @@ function isCleared({ obs }: RequestContext, plan: RunningPlan): boolean {
 /* Test failovers (P8). */
 
 const isTestOf = ({ sequence }: RunningPlan): boolean => sequence === 'test';
-const isTestWish = (wish: Wish, plan: RunningPlan): boolean => wish.dryRun && wish.to === plan.record.target;
+const isTestIntent = (intent: PlacementIntent, plan: RunningPlan): boolean =>
+  intent.dryRun && intent.to === plan.record.target;
 
 /** Whether the spec is back to what it was before the test. */
 function isRevertOf(spec: PlacementDesired, { record: { before, home } }: RunningPlan): boolean {
@@ -396,20 +430,25 @@ function isRevertOf(spec: PlacementDesired, { record: { before, home } }: Runnin
   }
 }
 
-function whileTesting(context: RequestContext, plan: RunningPlan): Decision | undefined {
+function decideDuringTest(
+  context: PlacementRequestContext,
+  plan: RunningPlan,
+): PlacementRequestDecision | undefined {
   const { desired, state } = context;
-  const row = rowOf(plan, false);
+  const row = conflictRowOf(plan, false);
   if (isRevertOf(desired.spec, plan))
-    return CONFLICTS[row].revert === 'dropped'
+    return PLAN_CONFLICTS[row].revert === 'dropped'
       ? { kind: 'drop' }
       : { kind: 'revert', generation: desired.generation };
-  return wishOf(desired, state) === undefined ? { kind: 'refused', message: TEST_WAYS } : undefined;
+  return placementIntentOf(desired, state) === undefined
+    ? { kind: 'refused', message: TEST_IN_PROGRESS }
+    : undefined;
 }
 
 /** Handles deletion of the object while a plan is running (P9). */
-function deleteWhile(context: RequestContext, plan: RunningPlan): Decision {
-  const cell = CONFLICTS[rowOf(plan, isCleared(context, plan))].delete;
-  switch (cell) {
+function decideDeletion(context: PlacementRequestContext, plan: RunningPlan): PlacementRequestDecision {
+  const resolution = PLAN_CONFLICTS[conflictRowOf(plan, isCleared(context, plan))].delete;
+  switch (resolution) {
     case 'dropped':
       return { kind: 'drop' };
     case 'revert':
@@ -418,8 +457,8 @@ function deleteWhile(context: RequestContext, plan: RunningPlan): Decision {
       // A spec change from the P9 table can still end the plan sooner.
       const { desired, state } = context;
       if (desired.generation <= state.handled) return { kind: 'handled' };
-      const wish = wishOf(desired, state);
-      return wish === undefined ? { kind: 'handled' } : conflict(context, plan, wish);
+      const intent = placementIntentOf(desired, state);
+      return intent === undefined ? { kind: 'handled' } : resolveConflict(context, plan, intent);
     }
   }
 }

@@ -1,19 +1,19 @@
 /** Resumes from the state left by an earlier epoch, hub or controller (P13.3). */
 import type { RecordedPlan } from './contract.js';
-import type { Observation } from './contract-activities.js';
-import { lostDecision, resumeAt } from './adoption.js';
-import { answerOf, hasFinalSyncFlag, isSecondaryProven, otherOf } from './facts.js';
-import { record, tell, write } from './life.js';
-import type { Life } from './life.js';
-import { showPaused } from './pause.js';
-import { ANNOTATIONS, atStep } from './plan.js';
-import { enter, indexOf, stayAt } from './planning.js';
-import { isSameWish, wishOf } from './requests.js';
-import type { Paused, PlacementState, RunningPlan, Wish } from './state.js';
-import { SEQUENCES, type StepName } from './steps.js';
-import type { SequenceName } from './terms.js';
+import type { PlacementObservation } from './contract-activities.js';
+import { findLostDecision, findResumeStep } from './adoption.js';
+import { clusterAnswerOf, hasFinalSyncFlag, isSecondaryProven, otherClusterOf } from './facts.js';
+import { recordPlacementAnnotations, queuePlacementEvent, writePlacementObject } from './life.js';
+import type { PlacementContext } from './life.js';
+import { reportPaused } from './pause.js';
+import { RECORDED_ANNOTATIONS, atStep } from './plan.js';
+import { enterStep, stepIndexOf, beginPlanInPlace } from './planning.js';
+import { isSameIntent, placementIntentOf } from './requests.js';
+import type { PlacementPause, PlacementState, RunningPlan, PlacementIntent } from './state.js';
+import { PLACEMENT_SEQUENCES, type PlacementStepName } from './steps.js';
+import type { PlacementSequenceName } from './terms.js';
 
-const wishOfPlan = ({ generation, action, target, dryRun }: RecordedPlan): Wish => ({
+const intentOfPlan = ({ generation, action, target, dryRun }: RecordedPlan): PlacementIntent => ({
   generation,
   action,
   to: target,
@@ -23,33 +23,33 @@ const wishOfPlan = ({ generation, action, target, dryRun }: RecordedPlan): Wish 
 /**
  * Whether the plan was recorded for a different object, as on a hub restored from a backup, where generations restart.
  */
-const isForeign = ({ name }: Life, { uid }: RecordedPlan): boolean => uid !== name.uid;
+const isForeign = ({ name }: PlacementContext, { uid }: RecordedPlan): boolean => uid !== name.uid;
 
 /** Resumes a recorded plan at the step that the state of the clusters confirms. */
-export async function takeOverRunning(life: Life, plan: RecordedPlan): Promise<void> {
-  const { state, effects, obs } = life;
+export async function adoptRunningPlan(placement: PlacementContext, plan: RecordedPlan): Promise<void> {
+  const { state, effects, obs } = placement;
   if (obs === undefined) return;
   const now = effects.now();
-  const name = resumeAt(plan, obs);
+  const name = findResumeStep(plan, obs);
   const { desired } = effects;
-  const generation = isForeign(life, plan) ? desired().generation : plan.generation;
-  const own = { ...plan, uid: life.name.uid, fence: state.fence, generation };
-  state.settled = wishOfPlan(own);
+  const generation = isForeign(placement, plan) ? desired().generation : plan.generation;
+  const own = { ...plan, uid: placement.name.uid, fence: state.fence, generation };
+  state.settled = intentOfPlan(own);
   state.handled = Math.max(state.handled, generation);
-  const wish = wishOf(desired(), state);
+  const intent = placementIntentOf(desired(), state);
   if (
-    isForeign(life, plan) &&
-    wish !== undefined &&
+    isForeign(placement, plan) &&
+    intent !== undefined &&
     plan.sequence !== 'revert' &&
-    !isSameWish(state.settled, wish)
+    !isSameIntent(state.settled, intent)
   )
-    tell(
-      life,
+    queuePlacementEvent(
+      placement,
       'Warning',
       'DRPCRequestSuperseded',
-      `the restored spec requests ${wish.action} to ${wish.to}, which had not started and will not start automatically; edit the spec to request it again`,
+      `the restored spec requests ${intent.action} to ${intent.to}, which had not started and will not start automatically; edit the spec to request it again`,
     );
-  state.shown = shownOf(life, plan.before.phase === '' ? undefined : plan.before.phase);
+  state.shown = idleStatusOf(placement, plan.before.phase === '' ? undefined : plan.before.phase);
   const running: RunningPlan = {
     record: own,
     sequence: plan.sequence,
@@ -58,35 +58,40 @@ export async function takeOverRunning(life: Life, plan: RecordedPlan): Promise<v
     write: 0,
     since: now,
     skipped: [],
-    claimed: claimsOf(life),
+    claimed: claimsOf(placement),
     steps: [],
     before: { shown: state.shown },
   };
-  const lost = lostDecision(plan, name, obs);
-  if (lost !== undefined) await write(life, { kind: 'decision', ...lost }, 'restore lost decisions');
+  const lost = findLostDecision(plan, name, obs);
+  if (lost !== undefined)
+    await writePlacementObject(placement, { kind: 'decision', ...lost }, 'restore lost decisions');
   state.shown = { ...state.shown, phase: phaseOf(plan.sequence), actionStartTime: plan.startedAt };
-  const index = indexOf(plan.sequence, name);
+  const index = stepIndexOf(plan.sequence, name);
   if (isUnavailableAt(plan.sequence, index, obs)) {
     const reason = phaseOf(plan.sequence);
     const available = { status: 'False', reason, message: reason, observedGeneration: generation } as const;
     state.shown = { ...state.shown, available };
   }
-  enter(life, atStep(running, index, now));
-  await record(life, { [ANNOTATIONS.plan]: JSON.stringify(own) });
+  enterStep(placement, atStep(running, index, now));
+  await recordPlacementAnnotations(placement, { [RECORDED_ANNOTATIONS.plan]: JSON.stringify(own) });
 }
 
 /** The steps that make Available True (P10.2). */
-const MAKE_AVAILABLE: ReadonlySet<StepName> = new Set(['D3', 'F6', 'R7']);
+const MAKE_AVAILABLE: ReadonlySet<PlacementStepName> = new Set(['D3', 'F6', 'R7']);
 
 /** Whether a plan that resumes at this step has left the source and not yet reached the target. */
-const isUnavailableAt = (sequence: SequenceName, index: number, { hub }: Observation): boolean =>
+const isUnavailableAt = (
+  sequence: PlacementSequenceName,
+  index: number,
+  { hub }: PlacementObservation,
+): boolean =>
   (index > 0 || hub.decision.current === undefined) &&
-  SEQUENCES[sequence].slice(index).some((step) => MAKE_AVAILABLE.has(step));
+  PLACEMENT_SEQUENCES[sequence].slice(index).some((step) => MAKE_AVAILABLE.has(step));
 
-const claimsOf = ({ obs, state }: Life): string[] =>
+const claimsOf = ({ obs, state }: PlacementContext): string[] =>
   (state.clusters ?? []).flatMap((cluster) => obs?.hub.clusters[cluster]?.claims ?? []);
 
-const phaseOf = (sequence: SequenceName): string => {
+const phaseOf = (sequence: PlacementSequenceName): string => {
   switch (sequence) {
     case 'deploy':
       return 'Deploying';
@@ -103,10 +108,10 @@ const phaseOf = (sequence: SequenceName): string => {
 };
 
 /** The status of an idle placement, for the fields that the object does not provide. */
-function shownOf(life: Life, phase: string | undefined): PlacementState['shown'] {
-  const { state, effects } = life;
+function idleStatusOf(placement: PlacementContext, phase: string | undefined): PlacementState['shown'] {
+  const { state, effects } = placement;
   const observedGeneration = effects.desired().generation;
-  const shownPhase = phase ?? restPhase(effects.desired().spec.action);
+  const shownPhase = phase ?? idlePhase(effects.desired().spec.action);
   return {
     ...state.shown,
     phase: shownPhase,
@@ -115,7 +120,7 @@ function shownOf(life: Life, phase: string | undefined): PlacementState['shown']
   };
 }
 
-const restPhase = (action: string | undefined): string => {
+const idlePhase = (action: string | undefined): string => {
   switch (action) {
     case 'Failover':
       return 'FailedOver';
@@ -127,23 +132,23 @@ const restPhase = (action: string | undefined): string => {
 };
 
 /** Adopts an ended plan and becomes idle. Pauses if a restored spec requests a different action. */
-export async function takeOverIdle(
-  life: Life,
+export async function adoptEndedPlan(
+  placement: PlacementContext,
   plan: RecordedPlan,
-  paused: Paused | undefined,
+  paused: PlacementPause | undefined,
 ): Promise<void> {
-  const { state, effects } = life;
+  const { state, effects } = placement;
   const desired = effects.desired();
   const home = state.home ?? plan.home;
-  state.settled = plan.done === 'Completed' && plan.sequence !== 'revert' ? wishOfPlan(plan) : undefined;
+  state.settled = plan.done === 'Completed' && plan.sequence !== 'revert' ? intentOfPlan(plan) : undefined;
   const { lastAction } = plan.before;
   // A dropped or reverted plan leaves the previous action in effect.
   if (state.settled === undefined && plan.done !== 'Abandoned' && lastAction !== undefined)
     state.settled = { generation: plan.generation, action: lastAction, to: home, dryRun: false };
-  const wish = wishOf(desired, state);
-  const isAsked = wish !== undefined && !isSameWish(state.settled, wish);
-  if (!isForeign(life, plan)) state.handled = Math.max(state.handled, plan.generation);
-  else if (!isAsked) state.handled = desired.generation;
+  const intent = placementIntentOf(desired, state);
+  const isRequested = intent !== undefined && !isSameIntent(state.settled, intent);
+  if (!isForeign(placement, plan)) state.handled = Math.max(state.handled, plan.generation);
+  else if (!isRequested) state.handled = desired.generation;
   else {
     // A stale `action: Failover` in a backup must not start a failover (P13.4).
     state.paused = {
@@ -153,42 +158,43 @@ export async function takeOverIdle(
       word: paused?.word ?? false,
       since: paused?.since ?? effects.now(),
     };
-    showPaused(life);
+    reportPaused(placement);
     return;
   }
-  await settle(life, home, restPhaseOf(plan));
+  await idleOrComplete(placement, home, idlePhaseOf(plan));
 }
 
-const restPhaseOf = ({ done, before, action, sequence }: RecordedPlan): string => {
+const idlePhaseOf = ({ done, before, action, sequence }: RecordedPlan): string => {
   const isBack = done === 'Dropped' || sequence === 'revert';
-  return isBack && before.phase !== '' ? before.phase : restPhase(action === 'Deploy' ? undefined : action);
+  return isBack && before.phase !== '' ? before.phase : idlePhase(action === 'Deploy' ? undefined : action);
 };
 
 /** Adopts a placement whose spec and clusters agree on the primary cluster. */
-export async function settleAt(life: Life, home: string): Promise<void> {
-  const { state, effects } = life;
+export async function adoptAtCluster(placement: PlacementContext, home: string): Promise<void> {
+  const { state, effects } = placement;
   const desired = effects.desired();
   state.home = home;
   const { action } = desired.spec;
   state.settled = { generation: desired.generation, action: action ?? 'Deploy', to: home, dryRun: false };
   state.handled = Math.max(state.handled, desired.generation);
-  await settle(life, home, restPhase(action));
+  await idleOrComplete(placement, home, idlePhase(action));
 }
 
 /** Becomes idle on the primary cluster if the setup is complete. Otherwise begins a plan that completes it in place. */
-async function settle(life: Life, home: string, phase: string): Promise<void> {
-  const { state, obs, effects } = life;
+async function idleOrComplete(placement: PlacementContext, home: string, phase: string): Promise<void> {
+  const { state, obs, effects } = placement;
   if (obs === undefined || state.clusters === undefined) return;
   state.home = home;
-  const peer = otherOf(state.clusters, home);
+  const peer = otherClusterOf(state.clusters, home);
   const { generation } = effects.desired();
-  state.shown = shownOf(life, phase);
+  state.shown = idleStatusOf(placement, phase);
   const { current, retained } = obs.hub.decision;
-  const isWhole = isSecondaryProven(answerOf(obs, peer)) && current === home && retained.length === 0;
-  if (hasFinalSyncFlag(obs, home)) return stayAt(life, home, 'relocate');
-  if (!isWhole)
-    return stayAt(
-      life,
+  const isComplete =
+    isSecondaryProven(clusterAnswerOf(obs, peer)) && current === home && retained.length === 0;
+  if (hasFinalSyncFlag(obs, home)) return beginPlanInPlace(placement, home, 'relocate');
+  if (!isComplete)
+    return beginPlanInPlace(
+      placement,
       home,
       phase === 'FailedOver' ? 'failoverHome' : phase === 'Relocated' ? 'relocateHome' : 'deploy',
     );
@@ -199,7 +205,7 @@ async function settle(life: Life, home: string, phase: string): Promise<void> {
   state.observed = Math.max(state.observed, state.handled);
   const now = new Date(effects.now()).toISOString();
   state.last = {
-    uid: life.name.uid,
+    uid: placement.name.uid,
     fence: state.fence,
     plan: state.plan,
     generation,
@@ -214,9 +220,9 @@ async function settle(life: Life, home: string, phase: string): Promise<void> {
     decision: { current: home, retained: [] },
     before: { phase },
   };
-  await record(life, {
-    [ANNOTATIONS.plan]: JSON.stringify(state.last),
-    [ANNOTATIONS.lastCluster]: home,
-    [ANNOTATIONS.appNamespace]: obs.hub.vrgNamespace,
+  await recordPlacementAnnotations(placement, {
+    [RECORDED_ANNOTATIONS.plan]: JSON.stringify(state.last),
+    [RECORDED_ANNOTATIONS.lastCluster]: home,
+    [RECORDED_ANNOTATIONS.appNamespace]: obs.hub.vrgNamespace,
   });
 }

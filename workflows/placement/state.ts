@@ -5,13 +5,13 @@ import type {
   PlacementUpdate,
   PlanView,
   RecordedPlan,
-  Token,
+  WriteToken,
 } from './contract.js';
 import type { ReplicationId, VrgWant } from './contract-activities.js';
-import type { SequenceName } from './terms.js';
+import type { PlacementSequenceName } from './terms.js';
 
 /** The action that a spec requests. */
-export interface Wish {
+export interface PlacementIntent {
   generation: number;
   action: 'Deploy' | PlacementAction;
   to: string;
@@ -20,20 +20,20 @@ export interface Wish {
 
 /** A manifest as it was last written. */
 export interface WrittenVrg extends VrgWant {
-  token: Token;
+  token: WriteToken;
 }
 
 /** Decisions as they were last written. */
 export interface WrittenDecision {
   current: string | null;
   retained: string[];
-  token: Token;
+  token: WriteToken;
 }
 
 /** The running plan and its position. */
 export interface RunningPlan {
   record: RecordedPlan;
-  sequence: SequenceName;
+  sequence: PlacementSequenceName;
   /** Index of the current step in the sequence. */
   index: number;
   part: 'gate' | 'write' | 'proof' | 'after' | 'end';
@@ -50,12 +50,12 @@ export interface RunningPlan {
   /** The failover is being reversed: F8 and F9 are held, and the source's manifest is primary again (P9). */
   isBack?: boolean;
   /** The status and settled intent from before the plan. Dropping the plan restores them. */
-  before: { shown: Shown; settled?: Wish };
+  before: { shown: PlacementStatusFields; settled?: PlacementIntent };
   steps: PlanView['steps'];
 }
 
 /** Why adoption is paused (P13.4). */
-export interface Paused {
+export interface PlacementPause {
   answer: 'Stop' | 'AllowFailover';
   message: string;
   reason?: 'TwoPrimaries' | 'StoreUnknown' | 'ClusterUnreachable' | 'Superseded';
@@ -68,7 +68,7 @@ export interface Paused {
 }
 
 /** A wait that has exceeded its time limit. */
-export interface Stuck {
+export interface StuckWait {
   reason: string;
   message: string;
   since: string;
@@ -79,7 +79,7 @@ export interface Stuck {
 }
 
 /** The status fields that the workflow owns. */
-export interface Shown {
+export interface PlacementStatusFields {
   phase?: string;
   progression?: string;
   preferredDecision?: PlacementUpdate['preferredDecision'];
@@ -103,7 +103,7 @@ export interface PlacementState {
   /** The last plan that ended. */
   last?: RecordedPlan;
   /** The intent that was last completed or is in progress. Requesting it again starts no plan. */
-  settled?: Wish;
+  settled?: PlacementIntent;
   /** The latest generation that needs no further plan: it was started, completed or rejected, or requests nothing. */
   handled: number;
   /** The latest generation that was evaluated. */
@@ -114,9 +114,9 @@ export interface PlacementState {
   placed: Record<string, boolean>;
   /** Last known replication ids, by cluster. */
   replicationIds: Record<string, ReplicationId[]>;
-  paused?: Paused;
-  stuck?: Stuck;
-  shown: Shown;
+  paused?: PlacementPause;
+  stuck?: StuckWait;
+  shown: PlacementStatusFields;
   past: PlanView[];
   /** Clusters that the user has abandoned (P12.3). */
   abandoned: string[];
@@ -134,7 +134,7 @@ export interface PlacementState {
   refused?: { generation: number; message: string; available?: PlacementCondition };
 }
 
-export const unknownPlacement = (): PlacementState => ({
+export const initialPlacementState = (): PlacementState => ({
   fence: 0,
   plan: 0,
   writes: 0,

@@ -1,40 +1,40 @@
 /** Computes status from a plan (P10). Pure. */
 import type { PlacementCondition, PlacementUpdate } from './contract.js';
-import type { PlacementState, RunningPlan, Shown } from './state.js';
-import { stepOf } from './steps.js';
-import type { Showing, StepName } from './steps.js';
-import { stepNameOf, summaryOf } from './plan.js';
+import type { PlacementState, RunningPlan, PlacementStatusFields } from './state.js';
+import { placementStepOf } from './steps.js';
+import type { StepStatusChange, PlacementStepName } from './steps.js';
+import { stepNameOf, stepSummaryOf } from './plan.js';
 
 /** A point in a step at which status changes. */
-export type Moment = Showing['at'];
+export type StepMoment = StepStatusChange['at'];
 
 /** Returns the status at a moment of the current step, or the same object if nothing changes (P10.1, P10.2). */
-export function showMoment(
-  shown: Shown,
+export function statusAtMoment(
+  shown: PlacementStatusFields,
   plan: RunningPlan,
-  at: Moment,
+  at: StepMoment,
   { isDiscovered, isMetro }: { isDiscovered: boolean; isMetro: boolean },
-): Shown {
+): PlacementStatusFields {
   const name = stepNameOf(plan);
   if (name === undefined) return shown;
-  const step = stepOf(name);
+  const step = placementStepOf(name);
   let now = shown;
-  for (const showing of step.shows) {
-    if (showing.at !== at) continue;
+  for (const change of step.shows) {
+    if (change.at !== at) continue;
     const progression =
-      (isDiscovered ? showing.discovered : undefined) ??
-      (isMetro ? showing.metro : undefined) ??
-      showing.progression;
+      (isDiscovered ? change.discovered : undefined) ??
+      (isMetro ? change.metro : undefined) ??
+      change.progression;
     now = {
       ...now,
-      ...(showing.phase !== undefined && { phase: showing.phase }),
+      ...(change.phase !== undefined && { phase: change.phase }),
       ...(progression !== undefined && { progression }),
     };
-    if (showing.phase !== undefined) now = { ...now, ...availableIn(now, showing.phase, plan) };
+    if (change.phase !== undefined) now = { ...now, ...availableIn(now, change.phase, plan) };
   }
   if (at === 'enter' && step.peer !== undefined)
-    now = { ...now, peerReady: condition('False', step.peer, summaryOf(name, plan), plan) };
-  if (at === 'proven') now = provenIn(now, name, plan);
+    now = { ...now, peerReady: condition('False', step.peer, stepSummaryOf(name, plan), plan) };
+  if (at === 'proven') now = applyProof(now, name, plan);
   return JSON.stringify(now) === JSON.stringify(shown) ? shown : now;
 }
 
@@ -47,10 +47,10 @@ const condition = (
 
 /** The Available condition for a phase (P10.2). */
 function availableIn(
-  shown: Shown,
-  phase: NonNullable<Showing['phase']>,
+  shown: PlacementStatusFields,
+  phase: NonNullable<StepStatusChange['phase']>,
   plan: RunningPlan,
-): Pick<Shown, 'available'> {
+): Pick<PlacementStatusFields, 'available'> {
   switch (phase) {
     case 'Initiating':
       return { ...(shown.available !== undefined && { available: shown.available }) };
@@ -70,7 +70,11 @@ function availableIn(
 }
 
 /** Sets the conditions that a step's proof makes True. */
-function provenIn(shown: Shown, name: StepName, plan: RunningPlan): Shown {
+function applyProof(
+  shown: PlacementStatusFields,
+  name: PlacementStepName,
+  plan: RunningPlan,
+): PlacementStatusFields {
   switch (name) {
     case 'F6':
       return { ...shown, available: condition('True', 'FailedOver', 'Completed', plan) };
@@ -85,18 +89,18 @@ function provenIn(shown: Shown, name: StepName, plan: RunningPlan): Shown {
 }
 
 /** Builds the complete status update. */
-export function updateOf(
+export function buildPlacementUpdate(
   state: PlacementState,
   progressing: Omit<PlacementCondition, 'observedGeneration'>,
 ): PlacementUpdate {
-  const { shown, observed, handled, running, stuck, trouble } = state;
+  const { shown, observed, handled, running, stuck, trouble: problem } = state;
   const { phase, progression, preferredDecision, actionStartTime, actionDuration } = shown;
   const peerReady =
-    trouble?.ofPeer === undefined || shown.peerReady === undefined
+    problem?.ofPeer === undefined || shown.peerReady === undefined
       ? shown.peerReady
-      : { ...shown.peerReady, status: 'False' as const, reason: 'NotSecondary', message: trouble.ofPeer };
+      : { ...shown.peerReady, status: 'False' as const, reason: 'NotSecondary', message: problem.ofPeer };
   // A condition stays valid for a later spec that needed no plan. Otherwise `kubectl wait` would wait forever (P10.3).
-  const standing = (proven: PlacementCondition | undefined): PlacementCondition | undefined =>
+  const withCurrentGeneration = (proven: PlacementCondition | undefined): PlacementCondition | undefined =>
     proven === undefined || proven.observedGeneration < (running?.record.generation ?? 0)
       ? proven
       : { ...proven, observedGeneration: Math.max(proven.observedGeneration, handled) };
@@ -108,8 +112,8 @@ export function updateOf(
     actionStartTime: actionStartTime ?? null,
     actionDuration: actionDuration ?? null,
     conditions: {
-      Available: standing(shown.available),
-      PeerReady: standing(peerReady),
+      Available: withCurrentGeneration(shown.available),
+      PeerReady: withCurrentGeneration(peerReady),
       Stuck: {
         status: stuck === undefined ? 'False' : 'True',
         reason: stuck?.reason ?? 'NotStuck',

@@ -6,7 +6,7 @@
 import type { GateName, ProofName } from './checks.js';
 import type { PlacementTimes } from './contract.js';
 import type { VrgWant } from './contract-activities.js';
-import type { Role, SequenceName, StuckReason } from './terms.js';
+import type { PlanClusterRole, PlacementSequenceName, StuckReason } from './terms.js';
 
 export type StepWrite =
   /**
@@ -16,12 +16,12 @@ export type StepWrite =
   /** Records the `R/last-*` annotations, except in a test failover. */
   | { kind: 'last' }
   | { kind: 'placement' }
-  | { kind: 'namespace'; on: Role }
-  | { kind: 'vrg'; on: Role; want: VrgWant }
+  | { kind: 'namespace'; on: PlanClusterRole }
+  | { kind: 'vrg'; on: PlanClusterRole; want: VrgWant }
   /** Rewrites the last manifest with up-to-date content, unless the previous step has just proven it. */
-  | { kind: 'refresh'; on: Role }
+  | { kind: 'refresh'; on: PlanClusterRole }
   | { kind: 'decision'; to: DecisionWrite }
-  | { kind: 'claims'; on: Role }
+  | { kind: 'claims'; on: PlanClusterRole }
   | { kind: 'release' };
 
 /** How a step changes the decisions. */
@@ -38,7 +38,7 @@ export type DecisionWrite =
   | 'home';
 
 /** A status change at one moment of a step. */
-export interface Showing {
+export interface StepStatusChange {
   at: 'enter' | 'written' | 'seen' | 'proven';
   phase?: 'Initiating' | 'Deploying' | 'Deployed' | 'FailingOver' | 'FailedOver' | 'Relocating' | 'Relocated';
   progression?: string;
@@ -48,13 +48,13 @@ export interface Showing {
   metro?: string;
 }
 
-export interface Step {
+export interface PlacementStep {
   /**
    * The text for summaries such as `F5 promote west`. `{target}`, `{home}` and `{old}` stand for clusters. Stored in
    * carried state: see `upgrade-messages.ts`.
    */
   title: string;
-  shows: readonly Showing[];
+  shows: readonly StepStatusChange[];
   gate?: GateName;
   writes: readonly StepWrite[];
   proof: ProofName;
@@ -71,7 +71,7 @@ export interface Step {
 }
 
 /** The key of a time limit in `PlacementTimes`. */
-export type BoundName = Exclude<Step['bound'], 'none'> & keyof PlacementTimes;
+export type BoundName = Exclude<PlacementStep['bound'], 'none'> & keyof PlacementTimes;
 
 const PRIMARY: VrgWant = {
   replicationState: 'primary',
@@ -115,9 +115,9 @@ const FAILED_OVER_TAIL = {
     stuck: 'WorkNotApplied',
     peer: 'Progressing',
   },
-} as const satisfies Record<string, Step>;
+} as const satisfies Record<string, PlacementStep>;
 
-export const STEPS = {
+export const PLACEMENT_STEPS = {
   D1: {
     title: 'begin',
     shows: [{ at: 'enter', phase: 'Initiating' }],
@@ -408,14 +408,14 @@ export const STEPS = {
     stuck: 'WorkNotApplied',
     peer: 'Progressing',
   },
-} as const satisfies Record<string, Step>;
+} as const satisfies Record<string, PlacementStep>;
 
-export type StepName = keyof typeof STEPS;
+export type PlacementStepName = keyof typeof PLACEMENT_STEPS;
 
 /**
  * The steps of each kind of plan. F1 and R1 are gates that a request passes before its plan begins: see `requests.ts`.
  */
-export const SEQUENCES = {
+export const PLACEMENT_SEQUENCES = {
   deploy: ['D1', 'D2', 'D3', 'D4'],
   failover: ['F2', 'F3', 'F4', 'F5', 'F6', 'F7', 'F8', 'F9', 'F10'],
   failoverHome: ['FH', 'F6', 'F7', 'F8', 'F9', 'F10'],
@@ -424,11 +424,11 @@ export const SEQUENCES = {
   test: ['F2', 'F3', 'F4', 'F5', 'F6', 'F7', 'T1'],
   promote: ['P1', 'F6', 'F7', 'F8', 'F9', 'F10'],
   revert: ['V1', 'V2', 'V3', 'V4'],
-} as const satisfies Record<SequenceName, readonly StepName[]>;
+} as const satisfies Record<PlacementSequenceName, readonly PlacementStepName[]>;
 
 /** The step at an index, or undefined past the end. */
-export const stepAt = (sequence: SequenceName, index: number): StepName | undefined =>
-  (SEQUENCES[sequence] as readonly StepName[])[index];
+export const stepAt = (sequence: PlacementSequenceName, index: number): PlacementStepName | undefined =>
+  (PLACEMENT_SEQUENCES[sequence] as readonly PlacementStepName[])[index];
 
 /** Looks up a step, widened to the common type. */
-export const stepOf = (name: StepName): Step => STEPS[name];
+export const placementStepOf = (name: PlacementStepName): PlacementStep => PLACEMENT_STEPS[name];

@@ -1,7 +1,7 @@
 /** Types shared by steps, checks and placement state. */
 
 /** A cluster's role in a plan: `home` is the source, and `old` is whichever cluster is not the target. */
-export type Role = 'home' | 'target' | 'old';
+export type PlanClusterRole = 'home' | 'target' | 'old';
 
 /** Reasons of `Stuck` (P11.2). */
 export type StuckReason =
@@ -21,4 +21,4 @@ export type StuckReason =
   | 'Superseded'
   | 'TwoPrimaries';
 
-export type { SequenceName } from '../../api/placement/recorded-plan.js';
+export type { PlacementSequenceName } from '../../api/placement/recorded-plan.js';

@@ -1,12 +1,19 @@
 /** Problems of an idle placement that cannot be repaired right now (P3.10). */
-import { workName } from '../../api/placement/names.js';
-import type { Observation } from './contract-activities.js';
-import { answerOf, isSettled, otherOf, seenOf, whyHeld, workOf } from './facts.js';
-import { clearWait, noteWait, timesFor } from './life.js';
-import type { Life, Waiting } from './life.js';
+import { vrgWorkName } from '../../api/placement/names.js';
+import type { PlacementObservation } from './contract-activities.js';
+import {
+  clusterAnswerOf,
+  isVrgUpToDate,
+  otherClusterOf,
+  describeClusterAnswer,
+  describeDeletingWork,
+  vrgWorkOf,
+} from './facts.js';
+import { clearWait, recordWait, placementTimesFor } from './life.js';
+import type { PlacementContext, PlacementWait } from './life.js';
 import { boundMs } from './waits.js';
 
-type Trouble = Pick<Waiting, 'reason' | 'cluster' | 'awaited' | 'seen' | 'bound' | 'isFinal'>;
+type Problem = Pick<PlacementWait, 'reason' | 'cluster' | 'awaited' | 'seen' | 'bound' | 'isFinal'>;
 
 /** Used in place of a step name in Progressing and Stuck. */
 const STEP = 'Drift';
@@ -16,54 +23,62 @@ const STEP = 'Drift';
  *
  * @returns when status next changes through time alone, in milliseconds, or undefined if there is no problem
  */
-export function noteTrouble(life: Life, obs: Observation): number | undefined {
-  const { state, effects } = life;
-  const ofPeer = peerTrouble(life, obs);
-  const trouble = heldDrift(life) ?? heldWork(life, obs, state.home) ?? ofPeer;
-  if (trouble === undefined) {
+export function recordIdleProblem(
+  placement: PlacementContext,
+  obs: PlacementObservation,
+): number | undefined {
+  const { state, effects } = placement;
+  const peerProblem = findPeerProblem(placement, obs);
+  const problem =
+    findUnrepairedDrift(placement) ?? findDeletingWork(placement, obs, state.home) ?? peerProblem;
+  if (problem === undefined) {
     delete state.trouble;
-    clearWait(life);
+    clearWait(placement);
     return undefined;
   }
-  const [now, times] = [effects.now(), timesFor(life)];
+  const [now, times] = [effects.now(), placementTimesFor(placement)];
   const since = state.trouble?.since ?? now;
-  state.trouble = { since, ...(ofPeer !== undefined && { ofPeer: ofPeer.seen }) };
-  noteWait(life, { ...trouble, since, step: STEP, plan: state.plan }, now - since);
+  state.trouble = { since, ...(peerProblem !== undefined && { ofPeer: peerProblem.seen }) };
+  recordWait(placement, { ...problem, since, step: STEP, plan: state.plan }, now - since);
   return state.stuck === undefined
-    ? since + (boundMs(trouble.bound, times) ?? 0)
+    ? since + (boundMs(problem.bound, times) ?? 0)
     : state.stuck.told + times.remind;
 }
 
-const heldDrift = ({ unmended = [] }: Life): Trouble | undefined =>
-  unmended.length === 0
+const findUnrepairedDrift = ({ unrepairedDrift = [] }: PlacementContext): Problem | undefined =>
+  unrepairedDrift.length === 0
     ? undefined
     : {
         reason: 'WorkConflict',
         bound: 'answer',
         isFinal: true,
         awaited: 'the next repair is allowed',
-        seen: unmended.join('; '),
+        seen: unrepairedDrift.join('; '),
       };
 
-function heldWork({ name }: Life, obs: Observation, cluster: string | undefined): Trouble | undefined {
-  const work = cluster === undefined ? undefined : workOf(obs, cluster);
+function findDeletingWork(
+  { name }: PlacementContext,
+  obs: PlacementObservation,
+  cluster: string | undefined,
+): Problem | undefined {
+  const work = cluster === undefined ? undefined : vrgWorkOf(obs, cluster);
   if (work?.deleting !== true) return undefined;
-  const awaited = `ManifestWork ${cluster}/${workName(name.name, obs.hub.vrgNamespace)} is gone and can be recreated`;
-  return { reason: 'WorkConflict', cluster, bound: 'answer', awaited, seen: whyHeld(work) };
+  const awaited = `ManifestWork ${cluster}/${vrgWorkName(name.name, obs.hub.vrgNamespace)} is gone and can be recreated`;
+  return { reason: 'WorkConflict', cluster, bound: 'answer', awaited, seen: describeDeletingWork(work) };
 }
 
 /**
  * Detects a peer that was confirmed Secondary and no longer is. An unreachable peer or a stale status does not count.
  */
-function peerTrouble(life: Life, obs: Observation): Trouble | undefined {
-  const { clusters, home, shown } = life.state;
+function findPeerProblem(placement: PlacementContext, obs: PlacementObservation): Problem | undefined {
+  const { clusters, home, shown } = placement.state;
   if (clusters === undefined || home === undefined || shown.peerReady?.status !== 'True') return undefined;
-  const cluster = otherOf(clusters, home);
-  const held = heldWork(life, obs, cluster);
+  const cluster = otherClusterOf(clusters, home);
+  const held = findDeletingWork(placement, obs, cluster);
   if (held !== undefined) return held;
-  const answer = answerOf(obs, cluster);
+  const answer = clusterAnswerOf(obs, cluster);
   if (answer.kind === 'Unknown') return undefined;
-  if (answer.kind === 'Found' && (!isSettled(answer.vrg) || answer.vrg.state === 'Secondary'))
+  if (answer.kind === 'Found' && (!isVrgUpToDate(answer.vrg) || answer.vrg.state === 'Secondary'))
     return undefined;
   const isInUse = answer.kind === 'Found' && answer.vrg.holdingPvcs.length > 0;
   return {
@@ -71,6 +86,6 @@ function peerTrouble(life: Life, obs: Observation): Trouble | undefined {
     cluster,
     bound: 'answer',
     awaited: `${cluster} is Secondary again`,
-    seen: seenOf(answer),
+    seen: describeClusterAnswer(answer),
   };
 }

@@ -1,7 +1,7 @@
 /** Poll intervals, time limits, and advice for waits that are stuck (P11). Pure. */
 import { PLACEMENT_TIMES } from './contract.js';
 import type { PlacementTimes } from './contract.js';
-import type { Step } from './steps.js';
+import type { PlacementStep } from './steps.js';
 import type { StuckReason } from './terms.js';
 
 /**
@@ -15,7 +15,7 @@ const POLLS: readonly [before: number, every: number][] = [
 const LAST_POLL = 600_000;
 
 /** Merges the given durations with the defaults. */
-export const timesOf = (given: Partial<PlacementTimes> | undefined): PlacementTimes => ({
+export const withDefaultTimes = (given: Partial<PlacementTimes> | undefined): PlacementTimes => ({
   ...PLACEMENT_TIMES,
   ...given,
 });
@@ -31,18 +31,20 @@ export function pollAfter(ageMs: number, { pollScale }: Pick<PlacementTimes, 'po
  * The poll delay for a wait that may last for days. After a disaster every application waits for the failed cluster. If
  * the recovered ones polled every two seconds, they would delay those that are still failing over.
  */
-export const patientPollAfter = (ageMs: number, times: Pick<PlacementTimes, 'pollScale'>): number =>
+export const slowPollAfter = (ageMs: number, times: Pick<PlacementTimes, 'pollScale'>): number =>
   pollAfter(Math.max(ageMs, 600_000 * times.pollScale), times);
 
 /** The age at which a wait is stuck, or undefined for never. */
-export const boundMs = (bound: Step['bound'] | 'delete', times: PlacementTimes): number | undefined =>
-  bound === 'none' ? undefined : times[bound];
+export const boundMs = (
+  bound: PlacementStep['bound'] | 'delete',
+  times: PlacementTimes,
+): number | undefined => (bound === 'none' ? undefined : times[bound]);
 
 /**
  * The meaning of each `Stuck` reason and how to fix it. Names in braces are filled in. `todo` is stored in carried
  * state: see `upgrade-messages.ts`.
  */
-export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
+export const STUCK_REASONS: Record<StuckReason, { means: string; todo: string }> = {
   ClusterUnreachable: {
     means: 'a cluster does not respond: the cluster or its agents are unavailable',
     todo: 'restore {cluster}, and the operation resumes automatically; if the cluster is lost, request a Failover during a relocate, or run `drover placement abandon {name} {cluster} -n {namespace}` during deletion or cleanup',
@@ -108,12 +110,13 @@ export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
 };
 
 /** The advice for a Stuck reason, with the object's names filled in. */
-export const adviceOf = (
+export const stuckAdviceFor = (
   reason: StuckReason,
   names: { cluster: string; name: string; namespace: string; work: string; step: string; plan: number },
 ): string =>
-  STUCK[reason].todo.replace(/\{(cluster|name|namespace|work|step|plan)\}/g, (_, key: keyof typeof names) =>
-    String(names[key]),
+  STUCK_REASONS[reason].todo.replace(
+    /\{(cluster|name|namespace|work|step|plan)\}/g,
+    (_, key: keyof typeof names) => String(names[key]),
   );
 
 /** A Go duration with milliseconds, such as `1m2.5s`. */
@@ -125,7 +128,7 @@ export function goDuration(ms: number): string {
 }
 
 /** Advice on how to end a pause (P13.4). */
-export const wayOutOfPause = ({
+export const pauseAdviceFor = ({
   name,
   namespace,
   plan,

@@ -10,21 +10,21 @@ import {
 import { isDefaultRetry } from '../../api/plan/actions/default-retry.js';
 import { activityOf, isStepType, traitsOf } from '../../api/plan/actions/traits.js';
 import type { ActionInput } from '../../api/plan/snapshot/run.js';
-import { wholeOutputs } from '../../api/plan/undo/lean-outputs.js';
-import { innermost } from '../core/failure.js';
+import { expandOutputs } from '../../api/plan/undo/lean-outputs.js';
+import { rootCauseMessage } from '../core/failure.js';
 import { UNSETTLED } from './contract-tasks.js';
 import type { ActionOutcome, ActionTask, CleanupOutcome, PriorRef } from './contract-tasks.js';
 import { actionActivities, helperActivities, settleTask, withStop } from './options.js';
 import { prepareEffect } from './preparation.js';
 import type { SeriesSetup } from './series.js';
 import { withFallback, withLastResort } from './site.js';
-import { carryOutStep } from './step.js';
+import { runWorkflowStep } from './step.js';
 
 /** With this patch, a cancel abandons a wait activity. Runs started before 0.2 wait for the activity to end. */
-const WAIT_LETS_GO = 'wait-lets-go';
+const ABANDON_WAIT_PATCH = 'wait-lets-go';
 
 /** Returns the task fields that come from the action. */
-export const taskPart = ({
+export const actionTaskFields = ({
   name,
   type,
   timeoutMs,
@@ -57,13 +57,13 @@ export async function executeAction(series: SeriesSetup): Promise<ActionOutcome>
   const cleans = cleanup !== undefined && series.task.direction === 'forward';
   let unconfirmed: string[] = [];
   if (cleans && cleanup.beforeCreate === true) {
-    const room = await makeRoom(series);
-    if ('ended' in room) return room.ended;
-    if (room.ready.kind === 'done') unconfirmed = room.ready.stopUnconfirmed ?? [];
+    const cleanedUp = await deleteHookLeftovers(series);
+    if ('ended' in cleanedUp) return cleanedUp.ended;
+    if (cleanedUp.ready.kind === 'done') unconfirmed = cleanedUp.ready.stopUnconfirmed ?? [];
   }
-  const ended = await (step === undefined ? carryOut(series) : carryOutStep(series, step));
-  const carried = unconfirmed.length === 0 ? ended : alsoUnconfirmed(ended, unconfirmed);
-  const outcome = cleans ? await removeMade(series, carried) : carried;
+  const ended = await (step === undefined ? runActionActivity(series) : runWorkflowStep(series, step));
+  const merged = unconfirmed.length === 0 ? ended : addUnconfirmedStops(ended, unconfirmed);
+  const outcome = cleans ? await deleteHookObjects(series, merged) : merged;
   if (optional !== true || outcome.phase !== 'Failed' || outcome.reason === 'Cancelled') return outcome;
   const { message, round, retryCount } = outcome;
   return { phase: 'Skipped', reason: 'NotDelivered', message, round, retryCount };
@@ -72,7 +72,7 @@ export async function executeAction(series: SeriesSetup): Promise<ActionOutcome>
 /**
  * Adds leftovers that were deleted before the action, but may still be running, to the action's own `stopUnconfirmed`.
  */
-function alsoUnconfirmed(outcome: ActionOutcome, places: readonly string[]): ActionOutcome {
+function addUnconfirmedStops(outcome: ActionOutcome, places: readonly string[]): ActionOutcome {
   if (outcome.phase === 'Skipped') return outcome;
   const { outputs } = outcome;
   return {
@@ -82,7 +82,10 @@ function alsoUnconfirmed(outcome: ActionOutcome, places: readonly string[]): Act
 }
 
 /** Deletes leftovers that block a hook, or returns the outcome of an action that cannot start. */
-function makeRoom({ task, bounds }: SeriesSetup): ReturnType<typeof prepareEffect<CleanupOutcome>> {
+function deleteHookLeftovers({
+  task,
+  bounds,
+}: SeriesSetup): ReturnType<typeof prepareEffect<CleanupOutcome>> {
   return prepareEffect(
     task,
     () =>
@@ -103,7 +106,7 @@ function makeRoom({ task, bounds }: SeriesSetup): ReturnType<typeof prepareEffec
 /**
  * Deletes a hook's objects if its cleanup policy requires that for this outcome. The outcome's phase does not change.
  */
-async function removeMade(
+async function deleteHookObjects(
   { input, task, bounds }: SeriesSetup,
   outcome: ActionOutcome,
 ): Promise<ActionOutcome> {
@@ -111,9 +114,9 @@ async function removeMade(
   const { onSuccess, onFailure } = input.cleanup ?? {};
   const { outputs } = outcome;
   const isWanted = outcome.phase === 'Succeeded' ? onSuccess === true : onFailure === true;
-  const isThere = outputs?.jobRef !== undefined || (outputs?.created ?? []).length > 0;
-  if (!isWanted || !isThere) return outcome;
-  const told = (text: string): ActionOutcome => ({
+  const hasObjects = outputs?.jobRef !== undefined || (outputs?.created ?? []).length > 0;
+  if (!isWanted || !hasObjects) return outcome;
+  const appendMessage = (text: string): ActionOutcome => ({
     ...outcome,
     message: outcome.message === undefined ? text : `${outcome.message}; ${text}`,
   });
@@ -128,14 +131,14 @@ async function removeMade(
         }),
       ),
     );
-    return cleaned.message === undefined ? outcome : told(cleaned.message);
+    return cleaned.message === undefined ? outcome : appendMessage(cleaned.message);
   } catch (error) {
     if (!(error instanceof ActivityFailure)) throw error;
-    return told(`cannot delete the objects that it created: ${innermost(error)}`);
+    return appendMessage(`cannot delete the objects that it created: ${rootCauseMessage(error)}`);
   }
 }
 
-async function carryOut(series: SeriesSetup): Promise<ActionOutcome> {
+async function runActionActivity(series: SeriesSetup): Promise<ActionOutcome> {
   const { input, task } = series;
   const shielded = input.interruptible ? run : CancellationScope.nonCancellable.bind(CancellationScope);
 
@@ -149,18 +152,18 @@ async function carryOut(series: SeriesSetup): Promise<ActionOutcome> {
   const { type } = task;
   if (isStepType(type)) throw new Error(`action type ${type} has no activity`);
   const withPrior = withStop(prior === undefined ? task : { ...task, prior }, series.bounds);
-  const letsGo = traitsOf(type).isWait === true && patched(WAIT_LETS_GO);
-  const options = { scheduleToCloseMs: series.totalMs ?? serverTotal(input), letsGo };
+  const abandonOnCancel = traitsOf(type).isWait === true && patched(ABANDON_WAIT_PATCH);
+  const options = { scheduleToCloseMs: series.totalMs ?? serverTimeoutMs(input), abandonOnCancel };
   try {
-    return whole(
+    return expandOutcome(
       await shielded(() =>
         withFallback(withPrior, (sent) => actionActivities(input, sent, options)[activityOf(type)](sent)),
       ),
     );
   } catch (error) {
     if (!(error instanceof ActivityFailure) && !(error instanceof CancelledFailure)) throw error;
-    const isHarmless = letsGo && traitsOf(type).asksFirst !== true;
-    return isHarmless && isCancellation(error) ? abandonWait(task) : settle(series, withPrior, error);
+    const isHarmless = abandonOnCancel && traitsOf(type).asksFirst !== true;
+    return isHarmless && isCancellation(error) ? abandonWait(task) : settleAttempt(series, withPrior, error);
   }
 }
 
@@ -177,7 +180,7 @@ const abandonWait = ({ round }: ActionTask): ActionOutcome => ({
 const run = <T>(fn: () => Promise<T>): Promise<T> => fn();
 
 /** The activity enforces the total timeout. The server's timeout only catches attempts that are repeatedly lost. */
-const serverTotal = (input: ActionInput): number | undefined =>
+const serverTimeoutMs = (input: ActionInput): number | undefined =>
   input.totalTimeoutMs === undefined ? undefined : input.totalTimeoutMs + 60_000;
 
 async function recordPrior({
@@ -203,17 +206,19 @@ async function recordPrior({
 /**
  * An attempt that ended without an outcome may have had an effect. Finds that effect, stops it and reports the result.
  */
-async function settle(series: SeriesSetup, task: ActionTask, cause: Error): Promise<ActionOutcome> {
+async function settleAttempt(series: SeriesSetup, task: ActionTask, cause: Error): Promise<ActionOutcome> {
   const cancelled = isCancellation(cause);
   const because = cancelled ? 'cancelled' : isUnsettled(cause) ? 'timedOut' : 'interrupted';
   const why = cancelled
     ? { reason: 'Cancelled', message: 'cancelled while running' }
     : {
         reason: isTimeout(cause) || isUnsettled(cause) ? 'Timeout' : 'Interrupted',
-        message: isUnsettled(cause) ? innermost(cause) : `ended without a result: ${innermost(cause)}`,
+        message: isUnsettled(cause)
+          ? rootCauseMessage(cause)
+          : `ended without a result: ${rootCauseMessage(cause)}`,
       };
   try {
-    const outcome = whole(
+    const outcome = expandOutcome(
       await CancellationScope.nonCancellable(() => settleTask(task, series.bounds, because)),
     );
     if (outcome.phase !== 'Failed') return outcome;
@@ -223,7 +228,7 @@ async function settle(series: SeriesSetup, task: ActionTask, cause: Error): Prom
     return {
       phase: 'Failed',
       reason: why.reason,
-      message: `${why.message}; cannot determine whether it took effect: ${innermost(error)}`,
+      message: `${why.message}; cannot determine whether it took effect: ${rootCauseMessage(error)}`,
       effect: 'Unknown',
       round: task.round,
       retryCount: 0,
@@ -238,8 +243,8 @@ const isUnsettled = ({ cause }: Error): boolean =>
 const isTimeout = (error: Error): boolean => error.cause instanceof TimeoutFailure;
 
 /** Restores the output fields that an activity omitted to keep its result small. */
-export function whole(outcome: ActionOutcome): ActionOutcome {
+export function expandOutcome(outcome: ActionOutcome): ActionOutcome {
   if (outcome.phase === 'Skipped' || outcome.outputs === undefined) return outcome;
   const { same, outputs, ...rest } = outcome;
-  return { ...rest, outputs: wholeOutputs({ outputs, ...(same !== undefined && { same }) }) };
+  return { ...rest, outputs: expandOutputs({ outputs, ...(same !== undefined && { same }) }) };
 }

@@ -8,11 +8,11 @@ import {
   setHandler,
 } from '@temporalio/workflow';
 import { formatDuration } from '../../api/core/duration.js';
-import { outcomeOf, refuseAnswer } from '../../api/plan/actions/approval-answers.js';
+import { approvalOutcomeOf, validateApprovalAnswer } from '../../api/plan/actions/approval-answers.js';
 import type { ApprovalAnswer, ApprovalState } from '../../api/plan/actions/approval-answers.js';
 import type { ActionOutputs } from '../../api/plan/types.js';
 import { PLAN_SIGNALS } from './contract.js';
-import type { ActionOutcome, Decision, VouchTask, WorkerActivities } from './contract-tasks.js';
+import type { ActionOutcome, StepDecision, VerifyAnswerTask, WorkerActivities } from './contract-tasks.js';
 
 /** Histories without this patch come from releases that did not verify that the bridge sent an answer. */
 const SEALED_ANSWERS = 'sealed-answers';
@@ -26,7 +26,7 @@ const { vouch } = proxyLocalActivities<Pick<WorkerActivities, 'vouch'>>({
   retry: { initialInterval: '1s', backoffCoefficient: 2, maximumInterval: '1m' },
 });
 
-type Ending =
+type ApprovalEnding =
   | Omit<Extract<ActionOutcome, { phase: 'Succeeded' }>, 'round' | 'retryCount'>
   | Omit<Extract<ActionOutcome, { phase: 'Failed' }>, 'round' | 'retryCount'>;
 
@@ -39,12 +39,12 @@ export interface Approvals {
    */
   wait: (
     at: string,
-    request: Extract<Decision, { kind: 'approval' }>,
-    say: ((message: string, outputs?: ActionOutputs) => void) | undefined,
-  ) => Promise<Ending>;
+    request: Extract<StepDecision, { kind: 'approval' }>,
+    report: ((message: string, outputs?: ActionOutputs) => void) | undefined,
+  ) => Promise<ApprovalEnding>;
 }
 
-interface Waiting {
+interface PendingApproval {
   take: (answer: ApprovalAnswer) => void;
   /** Reports why an answer was not counted. */
   refuse: (why: string) => void;
@@ -54,22 +54,22 @@ interface Waiting {
  * Handles answer signals. An answer that arrives while its approval is not pending is never counted later, because it
  * applies only to the request that was open at the time. Only answers sent by the bridge count (S6.20).
  */
-export function createApprovals({ run, stage }: Pick<VouchTask, 'run' | 'stage'>): Approvals {
+export function createApprovals({ run, stage }: Pick<VerifyAnswerTask, 'run' | 'stage'>): Approvals {
   const requester = run.requestedBy;
-  const waiting = new Map<string, Waiting>();
-  const heard = new Set<string>();
-  const take = (answer: ApprovalAnswer, approval: Waiting | undefined): void => {
-    if (heard.has(answer.id)) return;
-    heard.add(answer.id);
+  const waiting = new Map<string, PendingApproval>();
+  const handledIds = new Set<string>();
+  const take = (answer: ApprovalAnswer, approval: PendingApproval | undefined): void => {
+    if (handledIds.has(answer.id)) return;
+    handledIds.add(answer.id);
     approval?.take(answer);
   };
 
-  async function vouched(answer: ApprovalAnswer, approval: Waiting | undefined): Promise<void> {
+  async function verifyAnswer(answer: ApprovalAnswer, approval: PendingApproval | undefined): Promise<void> {
     const outcome = await CancellationScope.nonCancellable(() => vouch({ run, stage, answer }));
     // In the meantime, the approval may have ended or been replaced by another at the same position.
-    const asked = waiting.get(answer.at) === approval ? approval : undefined;
-    if (outcome.kind === 'vouched') take(answer, asked);
-    else asked?.refuse(outcome.message);
+    const pending = waiting.get(answer.at) === approval ? approval : undefined;
+    if (outcome.kind === 'vouched') take(answer, pending);
+    else pending?.refuse(outcome.message);
   }
 
   const seen = new Set<string>();
@@ -84,13 +84,13 @@ export function createApprovals({ run, stage }: Pick<VouchTask, 'run' | 'stage'>
     const key = `${answer.id} ${answer.seal ?? ''}`;
     if (seen.has(key)) return;
     seen.add(key);
-    vouched(answer, approval).catch(() => {
+    verifyAnswer(answer, approval).catch(() => {
       seen.delete(key);
     });
   });
 
   return {
-    async wait(at, request, say) {
+    async wait(at, request, report) {
       const { message, approvers, quorum, excludeRequester, timeoutMs } = request;
       const state: ApprovalState = {
         message,
@@ -102,49 +102,52 @@ export function createApprovals({ run, stage }: Pick<VouchTask, 'run' | 'stage'>
       };
       let refused: string | undefined;
       // Status keeps a reference to the object, so pass a copy each time.
-      const show = (): void =>
-        say?.(describe(state, refused), { approval: { ...state, answers: [...state.answers] } });
+      const reportState = (): void =>
+        report?.(describeApproval(state, refused), { approval: { ...state, answers: [...state.answers] } });
       waiting.set(at, {
         take: (answer) => {
-          if (outcomeOf(state) !== undefined) return;
-          refused = refuseAnswer(state, answer, requester);
+          if (approvalOutcomeOf(state) !== undefined) return;
+          refused = validateApprovalAnswer(state, answer, requester);
           if (refused === undefined) {
             const { user, decision, comment, time, verified } = answer;
             state.answers.push({ user, decision, ...(comment !== undefined && { comment }), time, verified });
           }
-          show();
+          reportState();
         },
         refuse: (why) => {
           refused = why;
-          show();
+          reportState();
         },
       });
-      show();
+      reportState();
       try {
-        const decided = (): boolean => outcomeOf(state) !== undefined;
+        const decided = (): boolean => approvalOutcomeOf(state) !== undefined;
         if (timeoutMs === undefined) await condition(decided);
         else await condition(decided, timeoutMs, { summary: 'waiting for approval' });
       } finally {
         waiting.delete(at);
       }
-      return endingOf(state, request);
+      return concludeApproval(state, request);
     },
   };
 }
 
-function describe({ message, quorum, answers }: ApprovalState, refused: string | undefined): string {
-  const words = [
+function describeApproval({ message, quorum, answers }: ApprovalState, refused: string | undefined): string {
+  const parts = [
     `waiting for approval (${answers.length}/${quorum}): ${message}`,
     answers.length === 0 ? '' : `approved by ${answers.map(nameOf).join(', ')}`,
     refused === undefined ? '' : `not counted: ${refused}`,
   ];
-  return words.filter((part) => part !== '').join('; ');
+  return parts.filter((part) => part !== '').join('; ');
 }
 
-function endingOf(state: ApprovalState, request: Extract<Decision, { kind: 'approval' }>): Ending {
+function concludeApproval(
+  state: ApprovalState,
+  request: Extract<StepDecision, { kind: 'approval' }>,
+): ApprovalEnding {
   const outputs: ActionOutputs = { approval: state };
   const approvers = state.answers.map(nameOf).join(', ');
-  switch (outcomeOf(state)) {
+  switch (approvalOutcomeOf(state)) {
     case 'Approved':
       return { phase: 'Succeeded', message: `approved by ${approvers}`, outputs };
     case 'Rejected': {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { StageStatus } from '../../api/plan/types.js';
-import { followChanges, shellOf } from './changes.js';
+import { trackStageChanges, withoutWorkflows } from './changes.js';
 
 const status = (): StageStatus => ({
   name: 's',
@@ -14,7 +14,7 @@ const status = (): StageStatus => ({
 
 it('sends the stage with only the workflows and actions that changed', () => {
   const stage = status();
-  const changes = followChanges(4, stage);
+  const changes = trackStageChanges(4, stage);
   changes.mark(1, 2);
   changes.mark(1, 0);
   changes.mark(1, 2);
@@ -32,7 +32,7 @@ it('sends the stage with only the workflows and actions that changed', () => {
 
 it('sends the latest state, not the state at the time of marking', () => {
   const stage = status();
-  const changes = followChanges(0, stage);
+  const changes = trackStageChanges(0, stage);
   changes.mark(0, 1);
   const action = stage.workflowExecutions?.[0]?.actionStatuses?.[1];
   if (action !== undefined) action.phase = 'Succeeded';
@@ -40,20 +40,20 @@ it('sends the latest state, not the state at the time of marking', () => {
 });
 
 it('sends a workflow without actions if only its own state changed', () => {
-  const changes = followChanges(0, status());
+  const changes = trackStageChanges(0, status());
   changes.mark(0);
   expect(changes.take().changes).toMatchObject([{ index: 0, actions: [] }]);
 });
 
 it('clears changes once they are taken', () => {
-  const changes = followChanges(0, status());
+  const changes = trackStageChanges(0, status());
   changes.mark(0, 0);
   changes.take();
   expect(changes.take().changes).toEqual([]);
 });
 
 it('ignores indexes that the status does not contain', () => {
-  const changes = followChanges(0, status());
+  const changes = trackStageChanges(0, status());
   changes.mark(7, 0);
   changes.mark(0, 7);
   expect(changes.take().changes).toMatchObject([{ index: 0, actions: [] }]);
@@ -61,6 +61,6 @@ it('ignores indexes that the status does not contain', () => {
 
 it('copies a status without its workflows and leaves the original unchanged', () => {
   const stage = status();
-  expect(shellOf(stage)).toEqual({ name: 's', phase: 'Running' });
+  expect(withoutWorkflows(stage)).toEqual({ name: 's', phase: 'Running' });
   expect(stage.workflowExecutions).toHaveLength(2);
 });

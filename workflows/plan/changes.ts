@@ -5,7 +5,7 @@ import type { StageUpdate, WorkflowChange } from './contract-updates.js';
  * Tracks a stage's changes since its last update. An update carries only the changes, because sending the whole status
  * would make the history grow quadratically with the number of actions.
  */
-export interface Changes {
+export interface StageChanges {
   /** Marks a workflow as changed, and optionally one of its actions. */
   mark: (workflow: number, action?: number) => void;
   /** Returns and clears the changes. Nothing is lost, because an update is retried until it is in status. */
@@ -13,7 +13,7 @@ export interface Changes {
 }
 
 /** @param status the stage's status, which the caller mutates in place */
-export function followChanges(index: number, status: StageStatus): Changes {
+export function trackStageChanges(index: number, status: StageStatus): StageChanges {
   const changed = new Map<number, Set<number>>();
   return {
     mark: (workflow, action) => {
@@ -38,12 +38,12 @@ export function followChanges(index: number, status: StageStatus): Changes {
         ];
       });
       changed.clear();
-      return { index, status: shellOf(status), changes };
+      return { index, status: withoutWorkflows(status), changes };
     },
   };
 }
 
-export function shellOf(status: StageStatus): StageStatus {
+export function withoutWorkflows(status: StageStatus): StageStatus {
   const { workflowExecutions: _, ...shell } = status;
   return shell;
 }

@@ -13,8 +13,8 @@ import type { StageStatus } from '../../api/plan/types.js';
 import { cancelSignal } from '../core/cancel.js';
 import type { CancelRecord, CancelRequest, MirrorPace } from '../core/contract.js';
 import type { Resolution, StageResult, StageRollbackInput, StageRunInput } from './contract.js';
-import { onceEarlierStageHasEnded } from './earlier-stages.js';
-import { settleLeft } from './left-behind.js';
+import { retryUntilPreResetStageEnds } from './earlier-stages.js';
+import { settleUnfinishedWork } from './left-behind.js';
 import { abortSignal, retrySignal, skipSignal } from './pause.js';
 import type { RunContext } from './run-context.js';
 
@@ -30,7 +30,7 @@ export interface ChildrenSetup {
   onPace: (pace: MirrorPace) => void;
 }
 
-interface Extras {
+interface ChildControls {
   /** Workflow IDs of all children that the run tried to start. */
   begun: ReadonlySet<string>;
   /**
@@ -40,7 +40,7 @@ interface Extras {
 }
 
 /** Starts stages as child workflows and forwards user decisions to them. */
-export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild'> & Extras {
+export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild'> & ChildControls {
   const { stages } = setup;
   const begun = new Set<string>();
   const running = new Map<number, ChildWorkflowHandle<Child>>();
@@ -71,7 +71,7 @@ export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild
     async runChild({ type, workflowId, index, input }) {
       begun.add(workflowId);
       try {
-        const child = await startFree(workflowId, () =>
+        const child = await startWhenIdIsFree(workflowId, () =>
           startChild<Child>(type, {
             workflowId,
             args: [input],
@@ -96,7 +96,7 @@ export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild
           const cause = error.cause?.message ?? error.message;
           return {
             interrupted: `the stage's workflow was terminated externally: ${cause}`,
-            settled: await settleLeft(workflowId, { ...input, cluster: input.run.cluster }),
+            settled: await settleUnfinishedWork(workflowId, { ...input, cluster: input.run.cluster }),
           };
         }
         throw error;
@@ -111,10 +111,10 @@ export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild
  * Starts a child whose ID may be in use, because a stage keeps running after its run is reset. It waits for that stage
  * so that the two never act concurrently, and forwards any cancel to it in the meantime.
  */
-async function startFree<T>(workflowId: string, start: () => Promise<T>): Promise<T> {
+async function startWhenIdIsFree<T>(workflowId: string, start: () => Promise<T>): Promise<T> {
   let taken: WorkflowExecutionAlreadyStartedError | undefined;
   try {
-    const started = await onceEarlierStageHasEnded(() =>
+    const started = await retryUntilPreResetStageEnds(() =>
       start().catch((error: unknown) => {
         if (!(error instanceof WorkflowExecutionAlreadyStartedError)) throw error;
         taken = error;

@@ -8,8 +8,8 @@ import { CancellationScope } from '@temporalio/workflow';
 import { MAX_ACTIONS } from '../../api/plan/snapshot/parts.js';
 import type { ActionInput } from '../../api/plan/snapshot/run.js';
 import type { ActionStatus, ClusterActionStatus } from '../../api/plan/types.js';
-import { inLanes } from '../core/lanes.js';
-import { skip } from '../core/outcome.js';
+import { forEachConcurrently } from '../core/lanes.js';
+import { markSkipped } from '../core/outcome.js';
 import type { Cause } from '../core/outcome.js';
 import { executeAction } from './action.js';
 import {
@@ -24,9 +24,9 @@ import { inputInCluster, MAX_CLUSTERS_AT_ONCE, taskInCluster } from './cluster-p
 import type { RunBounds } from './contract.js';
 import type { ActionOutcome, ActionTask } from './contract-tasks.js';
 import { helperActivities } from './options.js';
-import { failedItself } from './outcome.js';
+import { failedOnItsOwn } from './outcome.js';
 import { prepareEffect } from './preparation.js';
-import type { Vouchers } from './vouchers.js';
+import type { SealStore } from './vouchers.js';
 
 export interface BatchAction {
   input: ActionInput;
@@ -39,11 +39,11 @@ export interface BatchAction {
   ended: (outcome: ActionOutcome) => void;
 }
 
-export interface Batch {
+export interface ClusterBatch {
   /** The actions in the order in which each cluster runs them. */
   actions: BatchAction[];
   bounds: RunBounds;
-  vouchers: Vouchers;
+  vouchers: SealStore;
   /** How many more actions the run can gain from clusters that are not resolved yet. */
   clustersLeft: () => number;
   /** Whether a failure in one cluster prevents others from starting. */
@@ -55,35 +55,39 @@ export interface Batch {
 const FAIL_FAST: Cause = { reason: 'FailFast', message: 'another cluster failed before it' };
 
 /** Runs a batch until every action has ended. Call it in a cancellable scope. */
-export async function runClusterBatch(batch: Batch): Promise<void> {
+export async function runClusterBatch(batch: ClusterBatch): Promise<void> {
   const scope = CancellationScope.current();
   const state = { failed: false };
   const ready: BatchAction[] = [];
   for (const action of batch.actions) {
     if (state.failed && batch.failFast) {
-      end(action, { phase: 'Skipped', ...FAIL_FAST, message: 'an action of the workflow failed before it' });
+      endAction(action, {
+        phase: 'Skipped',
+        ...FAIL_FAST,
+        message: 'an action of the workflow failed before it',
+      });
       continue;
     }
-    const outcome = await resolve(action, batch);
+    const outcome = await resolveClusters(action, batch);
     if (outcome === undefined) ready.push(action);
     else {
-      end(action, outcome);
+      endAction(action, outcome);
       state.failed ||= outcome.phase === 'Failed';
     }
   }
 
-  const open = new Map(ready.map((action) => [action, statusesOf(action).filter(isOpen).length]));
+  const open = new Map(ready.map((action) => [action, statusesOf(action).filter(isPending).length]));
   const closed = (action: BatchAction): void => {
     const left = (open.get(action) ?? 0) - 1;
     open.set(action, left);
     if (left > 0) action.status.message = describeClusters(statusesOf(action));
     action.changed();
-    if (left === 0) end(action, conclude(action));
+    if (left === 0) endAction(action, concludeAction(action));
   };
-  for (const action of ready) if (open.get(action) === 0) end(action, conclude(action));
+  for (const action of ready) if (open.get(action) === 0) endAction(action, concludeAction(action));
 
   /** Returns the reason why an action must not start in any more clusters, if any. */
-  const obstacle = (action: BatchAction): Cause | undefined => {
+  const findStopCause = (action: BatchAction): Cause | undefined => {
     if (scope.consideredCancelled) return batch.interruption();
     return state.failed && batch.failFast && action.input.perCluster?.independent !== true
       ? FAIL_FAST
@@ -95,20 +99,20 @@ export async function runClusterBatch(batch: Batch): Promise<void> {
     for (const action of ready) {
       const status = statusesOf(action).find((one) => one.cluster === cluster);
       if (status === undefined) continue;
-      if (!isOpen(status)) {
+      if (!isPending(status)) {
         if (status.phase === 'Failed') broken = failedBefore(action);
         continue;
       }
-      const cause = broken ?? obstacle(action);
+      const cause = broken ?? findStopCause(action);
       if (cause !== undefined) {
-        skip(status, cause);
+        markSkipped(status, cause);
         closed(action);
         continue;
       }
-      await runPart(action, status, batch);
+      await runInCluster(action, status, batch);
       if (hasFailed(status)) {
         broken = failedBefore(action);
-        state.failed ||= failedItself(status);
+        state.failed ||= failedOnItsOwn(status);
       }
       closed(action);
     }
@@ -119,13 +123,13 @@ export async function runClusterBatch(batch: Batch): Promise<void> {
     MAX_CLUSTERS_AT_ONCE,
     ...ready.map((action) => action.input.perCluster?.limit ?? MAX_CLUSTERS_AT_ONCE),
   );
-  await inLanes(clusters, limit, runOne);
+  await forEachConcurrently(clusters, limit, runOne);
 }
 
 /** Resolves an action's clusters, or returns its outcome if it cannot run. A retried action keeps its clusters. */
-async function resolve(
+async function resolveClusters(
   action: BatchAction,
-  { bounds, vouchers, clustersLeft }: Batch,
+  { bounds, vouchers, clustersLeft }: ClusterBatch,
 ): Promise<ActionOutcome | undefined> {
   const { status, task } = action;
   if (status.clusterStatuses !== undefined) {
@@ -144,18 +148,18 @@ async function resolve(
   );
   if ('ended' in found) return found.ended;
   const { clusters, message } = found.ready;
-  const room = clustersLeft() + 1;
-  if (clusters.length > room) {
+  const capacity = clustersLeft() + 1;
+  if (clusters.length > capacity) {
     return {
       phase: 'Failed',
       reason: 'TooManyClusters',
       effect: 'None',
-      message: `${clusters.length} clusters match, but the run can take only ${Math.max(0, room)} more: the limit is ${MAX_ACTIONS} actions, and a per-cluster action counts once for each cluster; split the plan`,
+      message: `${clusters.length} clusters match, but the run can take only ${Math.max(0, capacity)} more: the limit is ${MAX_ACTIONS} actions, and a per-cluster action counts once for each cluster; split the plan`,
       retryCount: 0,
       round: task.round,
     };
   }
-  vouchers.found(task.at, clusters);
+  vouchers.addClusterSeals(task.at, clusters);
   if (message !== undefined) status.message = message;
   status.clusterStatuses = clusters.map(({ cluster, clusterId }) => ({
     cluster,
@@ -166,7 +170,11 @@ async function resolve(
   return undefined;
 }
 
-async function runPart(action: BatchAction, status: ClusterActionStatus, batch: Batch): Promise<void> {
+async function runInCluster(
+  action: BatchAction,
+  status: ClusterActionStatus,
+  batch: ClusterBatch,
+): Promise<void> {
   const { input, task } = action;
   beginInCluster(status);
   action.changed();
@@ -178,7 +186,7 @@ async function runPart(action: BatchAction, status: ClusterActionStatus, batch: 
     task: seal === undefined ? part : { ...part, seals: { ...part.seals, cluster: seal } },
     bounds: batch.bounds,
   });
-  batch.vouchers.ended(part.at, outcome);
+  batch.vouchers.addEffectSeal(part.at, outcome);
   applyInCluster(status, outcome);
   if (outcome.phase === 'Failed' && outcome.reason === 'Cancelled')
     status.reason = batch.interruption().reason;
@@ -189,13 +197,16 @@ async function runPart(action: BatchAction, status: ClusterActionStatus, batch: 
   addOutputs(action.status, outcome);
 }
 
-function end(action: BatchAction, outcome: ActionOutcome | Omit<Skipped, 'round' | 'retryCount'>): void {
+function endAction(
+  action: BatchAction,
+  outcome: ActionOutcome | Omit<Skipped, 'round' | 'retryCount'>,
+): void {
   action.ended('round' in outcome ? outcome : { ...outcome, round: action.task.round, retryCount: 0 });
 }
 
 type Skipped = Extract<ActionOutcome, { phase: 'Skipped' }>;
 
-function conclude({ status, task }: BatchAction): ActionOutcome {
+function concludeAction({ status, task }: BatchAction): ActionOutcome {
   return concludeClusters(status.clusterStatuses ?? [], task.round, status.outputs);
 }
 
@@ -205,5 +216,5 @@ const failedBefore = ({ task }: BatchAction): Cause => ({
 });
 
 const statusesOf = ({ status }: BatchAction): ClusterActionStatus[] => status.clusterStatuses ?? [];
-const isOpen = ({ phase }: ClusterActionStatus): boolean => phase === 'Pending';
+const isPending = ({ phase }: ClusterActionStatus): boolean => phase === 'Pending';
 const hasFailed = ({ phase }: ClusterActionStatus): boolean => phase === 'Failed';

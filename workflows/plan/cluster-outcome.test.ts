@@ -42,8 +42,13 @@ describe('concludeClusters', () => {
   });
 
   it('fails as interrupted if a cluster never started', () => {
-    const cut = cluster('b', { phase: 'Skipped', reason: 'Cancelled', message: 'cancelled', effect: 'None' });
-    expect(conclude(cluster('a', {}), cut)).toMatchObject({ phase: 'Failed', reason: 'Cancelled' });
+    const interrupted = cluster('b', {
+      phase: 'Skipped',
+      reason: 'Cancelled',
+      message: 'cancelled',
+      effect: 'None',
+    });
+    expect(conclude(cluster('a', {}), interrupted)).toMatchObject({ phase: 'Failed', reason: 'Cancelled' });
   });
 
   it('is skipped if every cluster was skipped, for any reason', () => {
@@ -90,8 +95,8 @@ it('keeps the references needed to undo the action in a cluster', () => {
 
 it('collects the objects created in all clusters and keeps the latest entry for each', () => {
   const status = { name: 'a', phase: 'Running' } as ActionStatus;
-  const made = (name: string, uid: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', name, uid });
-  for (const created of [[made('x', '1')], [made('y', '2')], [made('x', '3')]])
+  const objectRef = (name: string, uid: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', name, uid });
+  for (const created of [[objectRef('x', '1')], [objectRef('y', '2')], [objectRef('x', '3')]])
     addOutputs(status, { phase: 'Succeeded', outputs: { created }, round: 0, retryCount: 0 });
   expect(status.outputs?.created?.map(({ name, uid }) => [name, uid])).toEqual([
     ['y', '2'],

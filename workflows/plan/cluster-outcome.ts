@@ -2,13 +2,13 @@
 import { isTerminalItem } from '../../api/core/phase.js';
 import type { ObjectReference } from '../../api/core/schema.js';
 import type { ActionOutputs, ActionStatus, ClusterActionStatus } from '../../api/plan/types.js';
-import { now, strongest, writeOutcome } from '../core/outcome.js';
-import { cutText } from '../core/text.js';
+import { now, combineEffects, writeOutcome } from '../core/outcome.js';
+import { truncateWithEllipsis } from '../core/text.js';
 import type { ActionOutcome } from './contract-tasks.js';
-import { failedItself, isInterrupted } from './outcome.js';
+import { failedOnItsOwn, isInterrupted } from './outcome.js';
 
 /** Maximum number of clusters named in an action's message. */
-const NAMED = 3;
+const MAX_NAMED_CLUSTERS = 3;
 const MAX_MESSAGE = 2000;
 /** Shorter, because each cluster can have a message. */
 const MAX_CLUSTER_MESSAGE = 400;
@@ -31,7 +31,7 @@ export function applyInCluster(status: ClusterActionStatus, outcome: ActionOutco
   const { message } = outcome;
   writeOutcome(status, {
     ...outcome,
-    ...(message !== undefined && { message: cutText(message, MAX_CLUSTER_MESSAGE) }),
+    ...(message !== undefined && { message: truncateWithEllipsis(message, MAX_CLUSTER_MESSAGE) }),
   });
   if (outcome.phase === 'Skipped') return;
   const { subscriptionRef, priorRef } = outcome.outputs ?? {};
@@ -45,15 +45,18 @@ export function addOutputs(status: ActionStatus, outcome: ActionOutcome): void {
   const added: ActionOutputs = {
     ...status.outputs,
     ...(subscriptionRef !== undefined && {
-      subscriptionRefs: joined(status.outputs?.subscriptionRefs, [subscriptionRef]),
+      subscriptionRefs: mergeReferences(status.outputs?.subscriptionRefs, [subscriptionRef]),
     }),
-    ...(created.length > 0 && { created: joined(status.outputs?.created, created) }),
+    ...(created.length > 0 && { created: mergeReferences(status.outputs?.created, created) }),
   };
   if (Object.keys(added).length > 0) status.outputs = added;
 }
 
 /** Merges references by name. A later reference replaces an earlier one. */
-function joined(known: readonly ObjectReference[] = [], more: readonly ObjectReference[]): ObjectReference[] {
+function mergeReferences(
+  known: readonly ObjectReference[] = [],
+  more: readonly ObjectReference[],
+): ObjectReference[] {
   const names = new Set(more.map((one) => one.name));
   return [...known.filter((one) => !names.has(one.name)), ...more];
 }
@@ -69,32 +72,35 @@ export function concludeClusters(
     retryCount: clusters.reduce((sum, one) => sum + (one.retryCount ?? 0), 0),
   };
   const withOutputs = outputs === undefined ? {} : { outputs };
-  const failed = clusters.filter(failedItself);
-  const cut = clusters.find(
-    (one) => (one.phase === 'Failed' && !failedItself(one)) || (one.phase === 'Skipped' && isCut(one)),
+  const failed = clusters.filter(failedOnItsOwn);
+  const incomplete = clusters.find(
+    (one) =>
+      (one.phase === 'Failed' && !failedOnItsOwn(one)) || (one.phase === 'Skipped' && isIncomplete(one)),
   );
   const succeeded = clusters.filter((one) => one.phase === 'Succeeded').length;
-  const effect = strongest(clusters.map((one) => one.effect ?? 'None'));
-  const worked = `${succeeded} of ${clusters.length} ${clusters.length === 1 ? 'cluster' : 'clusters'} done`;
+  const effect = combineEffects(clusters.map((one) => one.effect ?? 'None'));
+  const progress = `${succeeded} of ${clusters.length} ${clusters.length === 1 ? 'cluster' : 'clusters'} done`;
   const [first] = failed;
   if (first !== undefined) {
-    const named = failed.slice(0, NAMED).map((one) => `${one.cluster}: ${one.message ?? one.reason ?? ''}`);
-    const more = failed.length > NAMED ? ` and ${failed.length - NAMED} more` : '';
+    const named = failed
+      .slice(0, MAX_NAMED_CLUSTERS)
+      .map((one) => `${one.cluster}: ${one.message ?? one.reason ?? ''}`);
+    const more = failed.length > MAX_NAMED_CLUSTERS ? ` and ${failed.length - MAX_NAMED_CLUSTERS} more` : '';
     return {
       phase: 'Failed',
       reason: first.reason ?? 'ClusterFailed',
-      message: cutText(`${worked}; failed in ${named.join('; ')}${more}`, MAX_MESSAGE),
+      message: truncateWithEllipsis(`${progress}; failed in ${named.join('; ')}${more}`, MAX_MESSAGE),
       effect,
       ...withOutputs,
       ...counts,
     };
   }
   const all = clusters.length > 0 && clusters.every((one) => one.phase === 'Skipped');
-  if (cut !== undefined && (!all || effect !== 'None')) {
+  if (incomplete !== undefined && (!all || effect !== 'None')) {
     return {
       phase: 'Failed',
-      reason: cut.reason ?? 'Cancelled',
-      message: `${worked}; ${cut.message ?? 'the others were interrupted'}`,
+      reason: incomplete.reason ?? 'Cancelled',
+      message: `${progress}; ${incomplete.message ?? 'the others were interrupted'}`,
       effect,
       ...withOutputs,
       ...counts,
@@ -109,15 +115,16 @@ export function concludeClusters(
       ...counts,
     };
   }
-  const passed = skipped === undefined ? '' : `; skipped in ${skipped.cluster}: ${skipped.message ?? ''}`;
-  return { phase: 'Succeeded', message: `${worked}${passed}`, ...withOutputs, ...counts };
+  const skippedNote =
+    skipped === undefined ? '' : `; skipped in ${skipped.cluster}: ${skipped.message ?? ''}`;
+  return { phase: 'Succeeded', message: `${progress}${skippedNote}`, ...withOutputs, ...counts };
 }
 
 export const describeClusters = (clusters: readonly ClusterActionStatus[]): string =>
   `${clusters.filter((one) => isTerminalItem(one.phase)).length} of ${clusters.length} clusters finished`;
 
 /** Whether the cluster still has work that was not done, which a manual retry will run. */
-const isCut = (status: ClusterActionStatus): boolean =>
+const isIncomplete = (status: ClusterActionStatus): boolean =>
   isInterrupted(status) || status.reason === 'DependencyFailed';
 
 /** Whether the cluster has, or may have, an effect to undo. */

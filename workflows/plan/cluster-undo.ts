@@ -1,9 +1,9 @@
 import { CancellationScope } from '@temporalio/workflow';
 import type { ActionAddress, ActionInput } from '../../api/plan/snapshot/run.js';
 import type { ActionStatus } from '../../api/plan/types.js';
-import { recordInCluster } from '../../api/plan/undo/trace.js';
-import { inLanes } from '../core/lanes.js';
-import { skip } from '../core/outcome.js';
+import { buildClusterUndoRecord } from '../../api/plan/undo/trace.js';
+import { forEachConcurrently } from '../core/lanes.js';
+import { markSkipped } from '../core/outcome.js';
 import { executeAction } from './action.js';
 import { applyInCluster, beginInCluster, concludeClusters, mayHaveEffect } from './cluster-outcome.js';
 import { inputInCluster, MAX_CLUSTERS_AT_ONCE, taskInCluster } from './cluster-part.js';
@@ -37,11 +37,11 @@ export async function undoInClusters(undo: {
   changed();
   const outcomes = new Map<string, ActionOutcome>();
   const limit = Math.min(MAX_CLUSTERS_AT_ONCE, input.perCluster?.limit ?? MAX_CLUSTERS_AT_ONCE);
-  await inLanes([...records].reverse(), limit, async (record) => {
+  await forEachConcurrently([...records].reverse(), limit, async (record) => {
     const own = status.clusterStatuses?.find((one) => one.cluster === record.cluster);
     if (own === undefined) throw new Error(`no cluster ${record.cluster}`);
     if (scope.consideredCancelled) {
-      skip(own, { reason: 'Cancelled', message: 'not undone: the run was cancelled' });
+      markSkipped(own, { reason: 'Cancelled', message: 'not undone: the run was cancelled' });
       changed();
       return;
     }
@@ -53,7 +53,7 @@ export async function undoInClusters(undo: {
       task: {
         ...part,
         seals: { ...part.seals, ...sealsOf(part.at) },
-        forward: recordInCluster(forward, record),
+        forward: buildClusterUndoRecord(forward, record),
         ...(record.priorRef !== undefined && { prior: record.priorRef }),
       },
       bounds,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { aboutActivity, failureOf } from './contract-about.js';
+import { activityAttributes, activityFailureReason } from './contract-about.js';
 
 const run = { namespace: 'ns', name: 'e', plan: { name: 'p' }, operation: 'Execute', seal: 'secret' };
 const task = {
@@ -14,11 +14,11 @@ const about = { execution: 'ns/e', plan: 'p', operation: 'Execute' };
 
 it('identifies the run and the action from any activity input without exposing their contents', () => {
   const action = { ...about, action: 'call', 'action.type': 'HTTP', direction: 'forward', position: '0/1/2' };
-  expect(aboutActivity(task)).toEqual(action);
-  expect(aboutActivity({ task })).toEqual(action);
-  expect(aboutActivity({ run, expression: 'secret' })).toEqual(about);
-  expect(aboutActivity({ kind: 'DRPlanExecution', update: { run, phase: 'Running' } })).toEqual(about);
-  expect(aboutActivity({ ...task, at: { ...task.at, cluster: 'ns/c' } })).toEqual({
+  expect(activityAttributes(task)).toEqual(action);
+  expect(activityAttributes({ task })).toEqual(action);
+  expect(activityAttributes({ run, expression: 'secret' })).toEqual(about);
+  expect(activityAttributes({ kind: 'DRPlanExecution', update: { run, phase: 'Running' } })).toEqual(about);
+  expect(activityAttributes({ ...task, at: { ...task.at, cluster: 'ns/c' } })).toEqual({
     ...action,
     cluster: 'ns/c',
   });
@@ -35,12 +35,14 @@ it('tolerates arbitrary input', () => {
     { run: { namespace: {}, name: 1 } },
     { name: {} },
   ])
-    expect(aboutActivity(input), JSON.stringify(input)).toEqual({});
+    expect(activityAttributes(input), JSON.stringify(input)).toEqual({});
 });
 
 it('describes a failure by its reason only', () => {
-  expect(failureOf({ phase: 'Failed', reason: 'HTTPStatus', message: 'secret' })).toBe('HTTPStatus');
-  expect(failureOf({ kind: 'failed' })).toBe('Failed');
+  expect(activityFailureReason({ phase: 'Failed', reason: 'HTTPStatus', message: 'secret' })).toBe(
+    'HTTPStatus',
+  );
+  expect(activityFailureReason({ kind: 'failed' })).toBe('Failed');
   for (const result of [undefined, { phase: 'Succeeded' }, { kind: 'none' }, 'x'])
-    expect(failureOf(result)).toBeUndefined();
+    expect(activityFailureReason(result)).toBeUndefined();
 });

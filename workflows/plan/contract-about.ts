@@ -5,25 +5,25 @@ import type { ActionTask } from './contract-tasks.js';
 import type { RunIdentity } from './contract.js';
 
 /** Extracts attributes from an activity's input. The input is untrusted, so values that are not strings are omitted. */
-export function aboutActivity(input: unknown): Record<string, string> {
+export function activityAttributes(input: unknown): Record<string, string> {
   const { task, update } = fieldsOf(input);
   const inner = fieldsOf(task ?? update ?? input) as Partial<ActionTask>;
-  return textsOf({ ...aboutRun(fieldsOf(inner.run)), ...aboutAction(inner) });
+  return pickStrings({ ...runAttributes(fieldsOf(inner.run)), ...actionAttributes(inner) });
 }
 
 /** Returns the reason if an activity's result reports a failure. */
-export function failureOf(result: unknown): string | undefined {
+export function activityFailureReason(result: unknown): string | undefined {
   const { phase, kind, reason } = fieldsOf(result);
   const hasFailed = phase === 'Failed' || kind === 'failed';
   return hasFailed ? (typeof reason === 'string' ? reason : 'Failed') : undefined;
 }
 
-const aboutRun = ({ namespace, name, plan, operation }: Fields<RunIdentity>): object =>
+const runAttributes = ({ namespace, name, plan, operation }: Fields<RunIdentity>): object =>
   typeof namespace === 'string' && typeof name === 'string'
     ? { execution: `${namespace}/${name}`, plan: fieldsOf(plan).name, operation }
     : {};
 
-function aboutAction({ at, name, type, direction }: Fields<ActionTask>): object {
+function actionAttributes({ at, name, type, direction }: Fields<ActionTask>): object {
   const { stage, workflow, action, cluster } = fieldsOf(at);
   return {
     action: name,
@@ -39,9 +39,9 @@ type Fields<T> = Partial<Record<keyof T, unknown>>;
 const fieldsOf = (value: unknown): Record<string, unknown> =>
   typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
 
-const textsOf = (about: object): Record<string, string> =>
+const pickStrings = (attributes: object): Record<string, string> =>
   Object.fromEntries(
-    Object.entries(about).flatMap(([name, value]: [string, unknown]) =>
+    Object.entries(attributes).flatMap(([name, value]: [string, unknown]) =>
       typeof value === 'string' ? [[name, value]] : [],
     ),
   );

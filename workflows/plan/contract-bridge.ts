@@ -3,7 +3,7 @@ import type { ActionOutputs } from '../../api/plan/types.js';
 import type { MirrorEnvelope, SharedBridgeActivities } from '../core/contract.js';
 import type { RunIdentity } from './contract.js';
 import type { ActionOutcome, ActionTask } from './contract-tasks.js';
-import type { FinishUpdate, MirrorUpdate, RunSaid } from './contract-updates.js';
+import type { FinishUpdate, MirrorUpdate, RunMessage } from './contract-updates.js';
 
 /** The last observed state of a nested plan's execution. */
 export type NestedRef = NonNullable<ActionOutputs['planExecutionRef']>;
@@ -34,7 +34,7 @@ export type NestedOutcome = WithoutCounts<ActionOutcome>;
 type WithoutCounts<T> = T extends unknown ? Omit<T, 'round' | 'retryCount'> : never;
 
 /** The work that an externally terminated stage started and did not finish. */
-export interface Unfinished {
+export interface UnfinishedWork {
   /** Tasks of activities that have no outcome. */
   actions: ActionTask[];
   /** Tasks of nested plans, whether or not they have ended. */
@@ -43,17 +43,17 @@ export interface Unfinished {
 
 /** Activities that the bridge offers to runs of plans. */
 export interface BridgeActivities extends SharedBridgeActivities<
-  MirrorEnvelope<RunSaid<MirrorUpdate>> | MirrorUpdate,
-  MirrorEnvelope<RunSaid<FinishUpdate>> | FinishUpdate
+  MirrorEnvelope<RunMessage<MirrorUpdate>> | MirrorUpdate,
+  MirrorEnvelope<RunMessage<FinishUpdate>> | FinishUpdate
 > {
   /**
    * Reads the unfinished work from the history of a stage or its rollback. It uses `runId` if given, and otherwise the
    * latest Temporal run that the calling run started.
    */
-  unfinished: (ended: { workflowId: string; runId?: string; run?: RunIdentity }) => Promise<Unfinished>;
+  unfinished: (ended: { workflowId: string; runId?: string; run?: RunIdentity }) => Promise<UnfinishedWork>;
   /**
    * Reconciles a nested plan's execution or a workspace's run, depending on the action type, and returns its progress.
    * It is level-triggered and idempotent.
    */
-  nestedPlan: (look: NestedTask) => Promise<NestedState>;
+  nestedPlan: (request: NestedTask) => Promise<NestedState>;
 }

@@ -9,8 +9,8 @@ import type {
   ApprovalAction,
   Scalar,
 } from '../../api/plan/types.js';
-import type { SameOutput } from '../../api/plan/undo/lean-outputs.js';
-import type { EffectVoucher, RunIdentity } from './contract.js';
+import type { DuplicateOutputField } from '../../api/plan/undo/lean-outputs.js';
+import type { EffectSeal, RunIdentity } from './contract.js';
 
 /** The input of every action activity. It describes one series of attempts at one action. */
 export interface ActionTask {
@@ -37,7 +37,7 @@ export interface ActionTask {
    */
   packedPhases?: string;
   /**
-   * Allows the outcome to omit duplicate object references (see `leanOutputs`). Workflows of earlier releases cannot
+   * Allows the outcome to omit duplicate object references (see `compactOutputs`). Workflows of earlier releases cannot
    * read that format.
    */
   lean?: true;
@@ -85,7 +85,7 @@ export interface TaskSeals {
   /** The seal over `at.cluster` and `clusterId`, from the worker that resolved them. */
   cluster?: string;
   /** Seals over the effects that a rollback within the run undoes, from the workers that produced them. */
-  effects?: EffectVoucher[];
+  effects?: EffectSeal[];
 }
 
 /** One target cluster of a per-cluster action. */
@@ -98,12 +98,12 @@ export interface ClusterTarget {
 }
 
 /** The result for an action that was prevented from starting. */
-export type NotBegun =
+export type NotStarted =
   | { kind: 'skipped'; reason: string; message: string }
   | { kind: 'failed'; reason: string; message: string };
 
 /** The clusters of a per-cluster action, or the reason why it does not start. */
-export type TargetsOutcome = { kind: 'clusters'; clusters: ClusterTarget[]; message?: string } | NotBegun;
+export type TargetsOutcome = { kind: 'clusters'; clusters: ClusterTarget[]; message?: string } | NotStarted;
 
 /**
  * A worker's progress report for a running action: why the last attempt failed and when the next one starts, or what
@@ -128,8 +128,8 @@ export type ActionOutcome =
       phase: 'Succeeded';
       message?: string;
       outputs?: ActionOutputs;
-      /** Output fields that were omitted as duplicates (see `leanOutputs`). */
-      same?: SameOutput[];
+      /** Output fields that were omitted as duplicates (see `compactOutputs`). */
+      same?: DuplicateOutputField[];
       /** The seal over the effect that the outputs describe. */
       seal?: string;
       round: number;
@@ -141,7 +141,7 @@ export type ActionOutcome =
       reason: string;
       message: string;
       outputs?: ActionOutputs;
-      same?: SameOutput[];
+      same?: DuplicateOutputField[];
       seal?: string;
       /** Whether the action took effect. */
       effect: 'Done' | 'None' | 'Unknown';
@@ -153,7 +153,7 @@ export type CaptureOutcome =
   | { kind: 'captured'; prior: PriorRef }
   /** Nothing to record: the rendered operation is Create. */
   | { kind: 'none' }
-  | NotBegun;
+  | NotStarted;
 
 /** The input of `cleanUp`, which deletes a hook's objects. */
 export interface CleanupTask extends ActionTask {
@@ -172,10 +172,10 @@ export type CleanupOutcome =
       /** Leftovers that were deleted but may still be running. */
       stopUnconfirmed?: string[];
     }
-  | NotBegun;
+  | NotStarted;
 
 /** The parameters of a step that workflow code runs itself, or the reason why the action does not start. */
-export type Decision =
+export type StepDecision =
   | { kind: 'timer'; ms: number }
   | {
       kind: 'approval';
@@ -207,21 +207,21 @@ export interface EvaluateTask {
 export type EvaluateOutcome = { value: boolean } | { error: string };
 
 /** The input of the `vouch` activity: an approval answer to verify. */
-export interface VouchTask {
+export interface VerifyAnswerTask {
   run: RunIdentity;
   /** Index of the stage. */
   stage: number;
   answer: ApprovalAnswer;
 }
 
-export type VouchOutcome = { kind: 'vouched' } | { kind: 'refused'; message: string };
+export type VerifyAnswerOutcome = { kind: 'vouched' } | { kind: 'refused'; message: string };
 
 /** One activity for each action type that workflow code does not run itself. */
 export type ActionActivities = Record<ActivityName, (task: ActionTask) => Promise<ActionOutcome>>;
 
 export interface WorkerActivities extends ActionActivities {
   /** Evaluates `when` and substitutes the placeholders of a step that workflow code runs itself. */
-  decide: (task: ActionTask) => Promise<Decision>;
+  decide: (task: ActionTask) => Promise<StepDecision>;
   /** Evaluates `when` for a per-cluster action and resolves its clusters. */
   targets: (task: ActionTask) => Promise<TargetsOutcome>;
   /** Records the state before the effect. */
@@ -232,5 +232,5 @@ export interface WorkerActivities extends ActionActivities {
   settle: (task: ActionTask) => Promise<ActionOutcome>;
   evaluate: (task: EvaluateTask) => Promise<EvaluateOutcome>;
   /** Verifies that the bridge sent an answer. It is a local activity, so only a worker can supply the result. */
-  vouch: (task: VouchTask) => Promise<VouchOutcome>;
+  vouch: (task: VerifyAnswerTask) => Promise<VerifyAnswerOutcome>;
 }

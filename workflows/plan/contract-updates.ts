@@ -14,11 +14,11 @@ export interface StageUpdate {
    */
   interrupted?: true;
   /** With `interrupted`: the settled outcomes of unfinished actions. */
-  settled?: Settled[];
+  settled?: SettledAction[];
   /** With `interrupted`: actions that the bridge found had started, even if status does not show it. */
   begun?: { workflow: number; action: number }[];
   /** With `interrupted`: outcomes that the bridge found for finished actions, even if status does not show them. */
-  ended?: Settled[];
+  ended?: SettledAction[];
   /** The workflows that changed since this source's last update. If set, `status` omits its workflows. */
   changes?: WorkflowChange[];
   /** `status` omits its workflows, because the stage's own updates have already written them all. */
@@ -26,7 +26,7 @@ export interface StageUpdate {
 }
 
 /** The outcome of an action whose stage ended before it did. */
-export interface Settled {
+export interface SettledAction {
   workflow: number;
   action: number;
   outcome: ActionOutcome;
@@ -85,13 +85,13 @@ export interface FinishUpdate {
 }
 
 /** The payload of a run's envelope: an update without the fields that the envelope itself has. */
-export type RunSaid<U extends MirrorUpdate | FinishUpdate> = Omit<U, 'from' | 'sequence'>;
+export type RunMessage<U extends MirrorUpdate | FinishUpdate> = Omit<U, 'from' | 'sequence'>;
 
 /**
  * Wraps a plan run's update in an envelope. The source is `run` or `s<stage index>`. Runs started by a release without
  * envelopes send the bare update instead, so that workers and the bridge can be upgraded in either order.
  */
-export function envelopeOf<C extends object>(
+export function buildRunEnvelope<C extends object>(
   run: RunIdentity,
   from: MirrorUpdate['from'],
   sequence: number,

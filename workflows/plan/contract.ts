@@ -179,7 +179,7 @@ export interface StageResult {
   /** The pace that the bridge last requested from the stage. */
   pace?: MirrorPace;
   /** In a run that rolls back on failure: the workers' seals over the stage's effects. */
-  vouchers?: StageVouchers;
+  vouchers?: StageSeals;
 }
 
 /** Input of `drStageRollback`. */
@@ -187,7 +187,7 @@ export interface StageRollbackInput {
   run: RunIdentity;
   undo: UndoStageInput;
   /** For a rollback within a run: the workers' seals over the stage's effects. */
-  vouchers?: StageVouchers;
+  vouchers?: StageSeals;
   mirror: RunMirrorOptions;
   bounds: RunBounds;
 }
@@ -209,15 +209,15 @@ export interface SettlementInput {
 }
 
 /** A worker's seal over an action's effect. */
-export interface EffectVoucher {
+export interface EffectSeal {
   seal: string;
   /** The part of the effect that the seal covers, if it does not cover all of it. */
   trace?: EffectTrace;
 }
 
 /** A stage's seals, keyed by `workflow/action`, or by `workflow/action@cluster` for one cluster. */
-export interface StageVouchers {
-  effects: Record<string, EffectVoucher[]>;
+export interface StageSeals {
+  effects: Record<string, EffectSeal[]>;
   /** The seals over the clusters of per-cluster actions. */
   clusters: Record<string, string>;
 }

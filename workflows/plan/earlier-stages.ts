@@ -1,8 +1,8 @@
 import { CancellationScope, getExternalWorkflowHandle, sleep, workflowInfo } from '@temporalio/workflow';
-import { lookSignal } from '../core/nudges.js';
+import { refreshSignal } from '../core/nudges.js';
 
 /** How long to wait for a stage that started before a reset to end, and how often to check. */
-const END = { forMs: 600_000, everyMs: 1_000 };
+const PRE_RESET_WAIT = { forMs: 600_000, everyMs: 1_000 };
 
 /**
  * Retries an attempt that is blocked by a stage that started before a reset. Such a stage outlives its run.
@@ -10,14 +10,14 @@ const END = { forMs: 600_000, everyMs: 1_000 };
  * @param attempt resolves to undefined while the stage is still running
  * @returns undefined if the stage has not ended within ten minutes
  */
-export async function onceEarlierStageHasEnded<T>(
+export async function retryUntilPreResetStageEnds<T>(
   attempt: () => Promise<T | undefined>,
 ): Promise<T | undefined> {
-  const until = Date.now() + END.forMs;
+  const until = Date.now() + PRE_RESET_WAIT.forMs;
   for (;;) {
     const result = await attempt();
     if (result !== undefined || Date.now() >= until) return result;
-    await sleep(END.everyMs, { summary: 'waiting for the pre-reset stage to end' });
+    await sleep(PRE_RESET_WAIT.everyMs, { summary: 'waiting for the pre-reset stage to end' });
   }
 }
 
@@ -25,13 +25,13 @@ export async function onceEarlierStageHasEnded<T>(
  * Cancels stages that started before a reset and that this run never reached, because nothing may act after the run
  * ends. The run has already waited for the stages that it did reach. Does nothing if the run was not reset.
  */
-export async function endEarlierStages(workflowIds: readonly string[]): Promise<void> {
+export async function cancelPreResetStages(workflowIds: readonly string[]): Promise<void> {
   const { runId, originalExecutionRunId } = workflowInfo();
   if (runId === originalExecutionRunId) return;
-  await CancellationScope.nonCancellable(() => Promise.all(workflowIds.map(end)));
+  await CancellationScope.nonCancellable(() => Promise.all(workflowIds.map(cancelAndWait)));
 }
 
-async function end(workflowId: string): Promise<void> {
+async function cancelAndWait(workflowId: string): Promise<void> {
   const handle = getExternalWorkflowHandle(workflowId);
   try {
     await handle.cancel();
@@ -40,8 +40,8 @@ async function end(workflowId: string): Promise<void> {
     return;
   }
   // The signal fails once the stage has ended, and is harmless while it runs.
-  await onceEarlierStageHasEnded(() =>
-    handle.signal(lookSignal).then(
+  await retryUntilPreResetStageEnds(() =>
+    handle.signal(refreshSignal).then(
       () => undefined,
       () => 'ended',
     ),

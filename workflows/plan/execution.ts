@@ -1,21 +1,21 @@
 import { CancellationScope, upsertSearchAttributes, workflowInfo } from '@temporalio/workflow';
 import { defineSearchAttributeKey } from '@temporalio/common';
-import { reportOf } from '../../api/plan/undo/undo.js';
+import { buildRevertReport } from '../../api/plan/undo/undo.js';
 import { bridgeActivities } from '../core/bridge-activities.js';
 import { now } from '../core/outcome.js';
 import { rollbackWorkflowId, stageWorkflowId } from './contract.js';
 import type { RunInput, RunResult } from './contract.js';
 import type { BridgeActivities } from './contract-bridge.js';
-import { envelopeOf } from './contract-updates.js';
+import { buildRunEnvelope } from './contract-updates.js';
 import type { FinishUpdate } from './contract-updates.js';
-import { endEarlierStages } from './earlier-stages.js';
+import { cancelPreResetStages } from './earlier-stages.js';
 import { openRun } from './open-run.js';
 import type { OpenRun } from './open-run.js';
 import { checkRunOrigin } from './origin.js';
-import type { RunContext, Verdict } from './run-context.js';
+import type { RunContext, RunConclusion } from './run-context.js';
 import { runStages, stopsPlan } from './stage-scheduler.js';
 import { revert, rollBack } from './undoing.js';
-import { judge } from './verdict.js';
+import { concludeRun } from './verdict.js';
 
 /**
  * Executes or reverts a plan. It starts each stage as a child workflow when its dependencies allow, and ends with one
@@ -28,14 +28,14 @@ export async function drPlanExecution(input: RunInput): Promise<RunResult> {
   const root = CancellationScope.current();
   return CancellationScope.nonCancellable(async () => {
     const run = openRun(input, startTime, root);
-    const verdict = await carryOut(run.context, startTime);
+    const conclusion = await executeRun(run.context, startTime);
     await endUnreachedStages(run);
-    return finish(run, verdict);
+    return finishRun(run, conclusion);
   });
 }
 
 /** Does the run's work and returns its terminal phase. */
-async function carryOut(context: RunContext, startTime: string): Promise<Verdict> {
+async function executeRun(context: RunContext, startTime: string): Promise<RunConclusion> {
   const { input, stages } = context;
   if (Date.now() > Date.parse(input.startDeadline)) {
     stages.forEach((_, index) => {
@@ -49,32 +49,35 @@ async function carryOut(context: RunContext, startTime: string): Promise<Verdict
   }
   if (input.run.operation === 'Revert') return revert(context);
   await runStages(context);
-  const verdict = judge(
+  const conclusion = concludeRun(
     stages,
     context.isCancelled(),
     (index) => input.stages[index]?.failurePolicy !== 'Continue',
   );
-  if (verdict.phase === 'Failed' && input.onFailure === 'Rollback' && stopsPlan(input, stages)) {
-    return { ...verdict, ...(await rollBack(context)) };
+  if (conclusion.phase === 'Failed' && input.onFailure === 'Rollback' && stopsPlan(input, stages)) {
+    return { ...conclusion, ...(await rollBack(context)) };
   }
-  return verdict;
+  return conclusion;
 }
 
 /** After a reset, cancels the stages that started before it and that this run never reached. */
 function endUnreachedStages({ context, begun }: OpenRun): Promise<void> {
   const idOf = context.input.run.operation === 'Revert' ? rollbackWorkflowId : stageWorkflowId;
   const ids = context.stages.map((_, index) => idOf(workflowInfo().workflowId, index));
-  return endEarlierStages(ids.filter((id) => !begun.has(id)));
+  return cancelPreResetStages(ids.filter((id) => !begun.has(id)));
 }
 
 /** Sends the remaining status updates and the run's result, which releases the plan. */
-async function finish({ context, mirror, outbox, shown }: OpenRun, verdict: Verdict): Promise<RunResult> {
+async function finishRun(
+  { context, mirror, outbox, shown: runStatus }: OpenRun,
+  conclusion: RunConclusion,
+): Promise<RunResult> {
   const { input, stages } = context;
   const { run } = input;
-  const { startTime } = shown;
-  const { phase, reason, message } = verdict;
+  const { startTime } = runStatus;
+  const { phase, reason, message } = conclusion;
   mirror.close();
-  shown.phase = phase;
+  runStatus.phase = phase;
   const completionTime = now();
   if (input.searchAttributes) {
     upsertSearchAttributes([{ key: defineSearchAttributeKey('DrPhase', 'KEYWORD'), value: phase }]);
@@ -88,14 +91,17 @@ async function finish({ context, mirror, outbox, shown }: OpenRun, verdict: Verd
     startTime,
     completionTime,
     stages: outbox.rest(),
-    ...(shown.cancelRequest !== undefined && { cancelRequest: shown.cancelRequest }),
-    ...(run.operation === 'Revert' && reportOf(stages)),
-    ...(verdict.rolledBack !== undefined && { rolledBack: verdict.rolledBack, undone: verdict.undone }),
+    ...(runStatus.cancelRequest !== undefined && { cancelRequest: runStatus.cancelRequest }),
+    ...(run.operation === 'Revert' && buildRevertReport(stages)),
+    ...(conclusion.rolledBack !== undefined && {
+      rolledBack: conclusion.rolledBack,
+      undone: conclusion.undone,
+    }),
   };
-  const { finish: tell } = bridgeActivities<BridgeActivities>(run, 'finish');
+  const { finish: sendFinish } = bridgeActivities<BridgeActivities>(run, 'finish');
   const sequence = mirror.nextSequence();
-  await tell(
-    input.mirror.envelope === true ? envelopeOf(run, 'run', sequence, end) : { run, sequence, ...end },
+  await sendFinish(
+    input.mirror.envelope === true ? buildRunEnvelope(run, 'run', sequence, end) : { run, sequence, ...end },
   );
   return { phase, reason, message, startTime, completionTime };
 }

@@ -1,10 +1,10 @@
 import { ActivityFailure, CancellationScope, sleep } from '@temporalio/workflow';
 import { bridgeActivities } from '../core/bridge-activities.js';
-import { whole } from './action.js';
+import { expandOutcome } from './action.js';
 import type { RunBounds, RunIdentity } from './contract.js';
 import type { BridgeActivities } from './contract-bridge.js';
 import type { ActionOutcome, ActionTask } from './contract-tasks.js';
-import type { Settled } from './contract-updates.js';
+import type { SettledAction } from './contract-updates.js';
 import { HEARTBEAT_TIMEOUT_MS, settleTask } from './options.js';
 
 /**
@@ -13,7 +13,7 @@ import { HEARTBEAT_TIMEOUT_MS, settleTask } from './options.js';
  */
 const LAST_ATTEMPT_MS = HEARTBEAT_TIMEOUT_MS + 2_000;
 /** The poll interval for a nested plan that is being stopped. */
-const LOOK = { minMs: 1_000, maxMs: 30_000 };
+const POLL_INTERVAL = { minMs: 1_000, maxMs: 30_000 };
 
 /**
  * Finds the unfinished work of an externally terminated stage, stops it and reports the results. The stage's workflow
@@ -22,10 +22,10 @@ const LOOK = { minMs: 1_000, maxMs: 30_000 };
  * @param options.run the calling run, if the caller is a run
  * @param options.runId the stage's run ID, by default the latest one that the calling run started
  */
-export function settleLeft(
+export function settleUnfinishedWork(
   workflowId: string,
   { cluster, run, runId, bounds }: { cluster: string; run?: RunIdentity; runId?: string; bounds: RunBounds },
-): Promise<Settled[]> {
+): Promise<SettledAction[]> {
   return CancellationScope.nonCancellable(async () => {
     const bridge = bridgeActivities<BridgeActivities>(
       { cluster },
@@ -41,22 +41,22 @@ export function settleLeft(
       summary: "waiting for the terminated stage's attempts to end",
     });
     const settled = await Promise.all([
-      ...actions.map(async (task) => settledOf(task, await settle(task, bounds))),
-      ...plans.map(async (task) => settledOf(task, await endPlan(task))),
+      ...actions.map(async (task) => toSettledActions(task, await trySettleTask(task, bounds))),
+      ...plans.map(async (task) => toSettledActions(task, await stopNestedPlan(task))),
     ]);
     return settled.flat();
   });
 }
 
 /** Returns nothing for a single cluster's task, because status covers it as part of the whole action. */
-const settledOf = ({ at }: ActionTask, outcome: ActionOutcome | undefined): Settled[] =>
+const toSettledActions = ({ at }: ActionTask, outcome: ActionOutcome | undefined): SettledAction[] =>
   outcome === undefined || at.cluster !== undefined
     ? []
     : [{ workflow: at.workflow, action: at.action, outcome }];
 
-async function settle(task: ActionTask, bounds: RunBounds): Promise<ActionOutcome | undefined> {
+async function trySettleTask(task: ActionTask, bounds: RunBounds): Promise<ActionOutcome | undefined> {
   try {
-    return whole(await settleTask(task, bounds, 'stageEnded'));
+    return expandOutcome(await settleTask(task, bounds, 'stageEnded'));
   } catch (error) {
     // Without an outcome, status shows the action as interrupted with an unknown effect.
     if (error instanceof ActivityFailure) return undefined;
@@ -64,9 +64,9 @@ async function settle(task: ActionTask, bounds: RunBounds): Promise<ActionOutcom
   }
 }
 
-async function endPlan(task: ActionTask): Promise<ActionOutcome | undefined> {
+async function stopNestedPlan(task: ActionTask): Promise<ActionOutcome | undefined> {
   const { nestedPlan } = bridgeActivities<BridgeActivities>(task.run, `poll: ${task.name}`);
-  for (let pauseMs = LOOK.minMs; ; pauseMs = Math.min(pauseMs * 2, LOOK.maxMs)) {
+  for (let pauseMs = POLL_INTERVAL.minMs; ; pauseMs = Math.min(pauseMs * 2, POLL_INTERVAL.maxMs)) {
     try {
       const found = await nestedPlan({ task, stop: true });
       if (found.kind === 'ended') return { ...found.outcome, round: task.round, retryCount: 0 };

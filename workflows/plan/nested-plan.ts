@@ -2,15 +2,15 @@ import { ActivityFailure, CancellationScope, condition, isCancellation, sleep } 
 import { formatDuration } from '../../api/core/duration.js';
 import type { StepInput } from '../../api/plan/actions/step-input.js';
 import { bridgeActivities } from '../core/bridge-activities.js';
-import { innermost } from '../core/failure.js';
+import { rootCauseMessage } from '../core/failure.js';
 import type { BridgeActivities, NestedOutcome, NestedState, NestedTask } from './contract-bridge.js';
 import type { ActionOutcome } from './contract-tasks.js';
 import type { SeriesSetup } from './series.js';
 
 /** The poll interval grows over time, so that a run of many days stays within Temporal's history limits. */
-const LOOK = { minMs: 2_000, maxMs: 900_000 };
+const POLL_INTERVAL = { minMs: 2_000, maxMs: 900_000 };
 /** The poll interval after the nested plan has been asked to stop. */
-const LOOK_AT_STOP = { minMs: 1_000, maxMs: 60_000 };
+const STOP_POLL_INTERVAL = { minMs: 1_000, maxMs: 60_000 };
 
 type Stop = 'Cancelled' | 'Timeout';
 type NestedStep = Extract<StepInput, { kind: 'plan' | 'terraform' }>;
@@ -21,65 +21,66 @@ type NestedStep = Extract<StepInput, { kind: 'plan' | 'terraform' }>;
  *
  * A cancel or a timeout stops the nested execution and waits for it, so nothing is still running when this returns.
  */
-export async function carryOutNested(series: SeriesSetup, step: NestedStep): Promise<ActionOutcome> {
-  const { input, task, nudges, say } = series;
-  const nudged = (): number => nudges?.count() ?? 0;
+export async function runNestedStep(series: SeriesSetup, step: NestedStep): Promise<ActionOutcome> {
+  const { input, task, refreshes, report } = series;
+  const refreshCount = (): number => refreshes?.count() ?? 0;
   const counts = { round: task.round, retryCount: 0 };
   const outer = CancellationScope.current();
-  if (outer.consideredCancelled) return { ...ended('Cancelled', 'cancelled before it started'), ...counts };
-  const timeoutMs = timeOf(series, step);
+  if (outer.consideredCancelled)
+    return { ...failedOutcome('Cancelled', 'cancelled before it started'), ...counts };
+  const timeoutMs = effectiveTimeoutMs(series, step);
   const bridge = bridgeActivities<BridgeActivities>(task.run, `poll: ${task.name}`);
 
   return CancellationScope.nonCancellable(async () => {
     const { clock, state } = armStop({ outer: input.interruptible ? outer : undefined, timeoutMs });
     let known: Pick<NestedTask, 'known' | 'knownRun'> = {};
-    let asked: Stop | undefined;
+    let requestedStop: Stop | undefined;
     let since = Date.now();
-    let said: string | undefined;
+    let lastMessage: string | undefined;
     for (;;) {
-      if (asked !== state.stop) since = Date.now();
-      asked = state.stop;
-      const seen = nudged();
+      if (requestedStop !== state.stop) since = Date.now();
+      requestedStop = state.stop;
+      const seen = refreshCount();
       let found: NestedState;
       try {
-        state.looking = new CancellationScope();
-        found = await state.looking.run(() =>
+        state.pollScope = new CancellationScope();
+        found = await state.pollScope.run(() =>
           bridge.nestedPlan({
             task,
             ...known,
-            ...(asked !== undefined && { stop: true }),
-            ...(asked !== undefined && nudges?.forced() === true && { force: true }),
+            ...(requestedStop !== undefined && { stop: true }),
+            ...(requestedStop !== undefined && refreshes?.forced() === true && { force: true }),
           }),
         );
       } catch (error) {
         // A stop interrupted this poll. The next poll sends the stop.
-        if (isCancellation(error) && asked !== state.stop) continue;
+        if (isCancellation(error) && requestedStop !== state.stop) continue;
         if (!(error instanceof ActivityFailure)) throw error;
         clock.cancel();
-        const why = `cannot determine the result of ${WHAT[step.kind]}: ${innermost(error)}`;
-        return { ...ended('NotDecided', why, 'Unknown'), ...counts };
+        const why = `cannot determine the result of ${STEP_DESCRIPTIONS[step.kind]}: ${rootCauseMessage(error)}`;
+        return { ...failedOutcome('NotDecided', why, 'Unknown'), ...counts };
       } finally {
-        delete state.looking;
+        delete state.pollScope;
       }
       if (found.kind === 'ended') {
         clock.cancel();
-        return { ...explain(found.outcome, asked, timeoutMs), ...counts };
+        return { ...attributeToStop(found.outcome, requestedStop, timeoutMs), ...counts };
       }
       // The message includes the name and phase, so comparing messages is enough.
-      const shown = 'run' in found ? { run: found.run } : { planExecutionRef: found.ref };
-      if (said !== found.message) say?.(found.message, shown);
-      said = found.message;
+      const outputs = 'run' in found ? { run: found.run } : { planExecutionRef: found.ref };
+      if (lastMessage !== found.message) report?.(found.message, outputs);
+      lastMessage = found.message;
       known = 'run' in found ? { knownRun: found.run } : { known: found.ref };
-      const { minMs, maxMs } = asked === undefined ? LOOK : LOOK_AT_STOP;
+      const { minMs, maxMs } = requestedStop === undefined ? POLL_INTERVAL : STOP_POLL_INTERVAL;
       const pauseMs = Math.min(Math.max((Date.now() - since) / 4, minMs), maxMs);
-      await condition(() => nudged() !== seen || state.stop !== asked, Math.round(pauseMs), {
+      await condition(() => refreshCount() !== seen || state.stop !== requestedStop, Math.round(pauseMs), {
         summary: 'waiting for the nested execution to change',
       });
     }
   });
 }
 
-const WHAT = { plan: 'the nested plan', terraform: 'the workspace run' } as const;
+const STEP_DESCRIPTIONS = { plan: 'the nested plan', terraform: 'the workspace run' } as const;
 
 /** The state for stopping a nested plan early. */
 interface Stopping {
@@ -89,7 +90,7 @@ interface Stopping {
     /** The reason to stop, once there is one. */
     stop?: Stop;
     /** The scope of the poll in flight, which a stop cancels. */
-    looking?: CancellationScope;
+    pollScope?: CancellationScope;
   };
 }
 
@@ -110,7 +111,7 @@ function armStop({
   const halt = (why: Stop): void => {
     if (state.stop !== undefined) return;
     state.stop = why;
-    state.looking?.cancel();
+    state.pollScope?.cancel();
   };
   outer?.cancelRequested.catch(() => {
     halt('Cancelled');
@@ -132,19 +133,22 @@ function armStop({
  * An automatic inverse is not an attempt of the action, so undoing a plan with a one-minute timeout may take as long as
  * any other undo. A plan without a timeout has no limit in either direction.
  */
-function timeOf({ input, task, bounds }: SeriesSetup, { timeoutMs }: NestedStep): number | undefined {
+function effectiveTimeoutMs(
+  { input, task, bounds }: SeriesSetup,
+  { timeoutMs }: NestedStep,
+): number | undefined {
   const isInverse = task.direction === 'undo' && input.rollback === undefined;
   return isInverse && timeoutMs !== undefined ? Math.max(timeoutMs, bounds.undoStepMs) : timeoutMs;
 }
 
-const ended = (
+const failedOutcome = (
   reason: string,
   message: string,
   effect: 'None' | 'Unknown' = 'None',
 ): Extract<NestedOutcome, { phase: 'Failed' }> => ({ phase: 'Failed', reason, message, effect });
 
 /** Attributes a failure to the cancel or timeout that stopped the nested plan. */
-function explain(
+function attributeToStop(
   outcome: NestedOutcome,
   stop: Stop | undefined,
   timeoutMs: number | undefined,

@@ -18,7 +18,7 @@ export function listenForNotes(status: StageStatus, changed: (at: ActionAddress)
     const { at, message, retryCount } = note ?? {};
     if (at === undefined || typeof message !== 'string') return;
     const action = status.workflowExecutions?.[at.workflow]?.actionStatuses?.[at.action];
-    const own = at.cluster === undefined ? action : action?.clusterStatuses?.find(isOf(at.cluster));
+    const own = at.cluster === undefined ? action : action?.clusterStatuses?.find(matchesCluster(at.cluster));
     if (own?.phase !== 'Running') return;
     own.message = message;
     if (typeof retryCount === 'number') own.retryCount = retryCount;
@@ -27,23 +27,23 @@ export function listenForNotes(status: StageStatus, changed: (at: ActionAddress)
 }
 
 /** With this patch, a run shows workers' notes while they settle a terminated stage. Runs started before 0.2 do not. */
-const RUN_TELLS = 'run-tells-notes';
+const RUN_NOTES_PATCH = 'run-tells-notes';
 
 /** Shows workers' notes in the run's message, because the run has no actions of its own. */
-export function listenForRunNotes(say: (message: string) => void): void {
+export function listenForRunNotes(report: (message: string) => void): void {
   listenForMessages((message) => {
-    if (patched(RUN_TELLS)) say(message);
+    if (patched(RUN_NOTES_PATCH)) report(message);
   });
 }
 
 /** Passes on only the message of each note, regardless of its action. */
-export function listenForMessages(say: (message: string) => void): void {
+export function listenForMessages(report: (message: string) => void): void {
   setHandler(noteSignal, (note: Partial<AttemptNote> | undefined) => {
-    if (typeof note?.message === 'string') say(note.message);
+    if (typeof note?.message === 'string') report(note.message);
   });
 }
 
-const isOf =
+const matchesCluster =
   (cluster: string) =>
   (one: { cluster: string }): boolean =>
     one.cluster === cluster;

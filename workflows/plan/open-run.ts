@@ -8,7 +8,7 @@ import { createOutbox } from '../core/outbox.js';
 import type { Outbox } from '../core/outbox.js';
 import { now } from '../core/outcome.js';
 import type { Cause } from '../core/outcome.js';
-import { shellOf } from './changes.js';
+import { withoutWorkflows } from './changes.js';
 import { createChildren } from './children.js';
 import { QUERIES } from './contract.js';
 import type { RunInput, RunProgress } from './contract.js';
@@ -29,10 +29,10 @@ export interface OpenRun {
   /** Workflow IDs of all children that the run tried to start. */
   begun: ReadonlySet<string>;
   /** The run-level status fields. */
-  shown: Shown;
+  shown: RunLevelStatus;
 }
 
-interface Shown {
+interface RunLevelStatus {
   phase: RunProgress['phase'];
   startTime: string;
   message: string | undefined;
@@ -49,7 +49,12 @@ export function openRun(input: RunInput, startTime: string, root: CancellationSc
   const { run } = input;
   const stages = initialStages(input);
   const outbox = createOutbox<StageUpdate>();
-  const shown: Shown = { phase: 'Running', startTime, message: undefined, cancelRequest: undefined };
+  const runStatus: RunLevelStatus = {
+    phase: 'Running',
+    startTime,
+    message: undefined,
+    cancelRequest: undefined,
+  };
   const forward = new CancellationScope();
   const rollback = new CancellationScope();
   const mirror = startRunMirror({
@@ -59,20 +64,20 @@ export function openRun(input: RunInput, startTime: string, root: CancellationSc
     collect: () => {
       const batch = outbox.take();
       if (outbox.hasUnsent()) mirror.touch();
-      return { stages: batch, ...noticeOf(shown) };
+      return { stages: batch, ...runLevelFields(runStatus) };
     },
     sent: (content) => {
       outbox.acknowledge(content.stages);
     },
   });
   const announce = (message: string | undefined): void => {
-    shown.message = message;
+    runStatus.message = message;
     mirror.touch();
   };
   const { runChild, begun, force } = createChildren({
     plan: run.plan.name,
     stages,
-    onPace: mirror.follow,
+    onPace: mirror.setPace,
     onCancelled: ({ via, reason, requestedBy }) => {
       cancellation.accept(
         { ...(reason !== undefined && { reason }), ...(requestedBy !== undefined && { requestedBy }) },
@@ -81,7 +86,7 @@ export function openRun(input: RunInput, startTime: string, root: CancellationSc
     },
   });
   const cancellation = listenForCancel(root, ({ forced, record }) => {
-    shown.cancelRequest = record;
+    runStatus.cancelRequest = record;
     forward.cancel();
     if (forced) {
       rollback.cancel();
@@ -90,17 +95,17 @@ export function openRun(input: RunInput, startTime: string, root: CancellationSc
     announce(`cancelling${record?.reason === undefined ? '' : `: ${record.reason}`}`);
   });
   setHandler(progressQuery, () => {
-    const { phase } = shown;
-    return { phase, startTime, stages, ...noticeOf(shown) };
+    const { phase } = runStatus;
+    return { phase, startTime, stages, ...runLevelFields(runStatus) };
   });
   let order = 0;
-  const settle = createSettle({ stages, outbox, announce, touch: mirror.touch });
+  const settle = createStageRecorder({ stages, outbox, announce, touch: mirror.touch });
   const context: RunContext = {
     input,
     stages,
     forward,
     rollback,
-    isCancelled: () => shown.cancelRequest !== undefined,
+    isCancelled: () => runStatus.cancelRequest !== undefined,
     vouchers: new Map(),
     nextOrder: () => (order += 1),
     announce,
@@ -108,14 +113,17 @@ export function openRun(input: RunInput, startTime: string, root: CancellationSc
     mirrorOptions: mirror.options,
     skip: (index, cause) => {
       const status = stages[index];
-      if (status !== undefined) settle(index, skipWhole(status, cause, now()));
+      if (status !== undefined) settle(index, skipStage(status, cause, now()));
     },
     runChild,
   };
-  return { context, mirror, outbox, begun, shown };
+  return { context, mirror, outbox, begun, shown: runStatus };
 }
 
-const noticeOf = ({ message, cancelRequest }: Shown): Pick<RunContent, 'message' | 'cancelRequest'> => ({
+const runLevelFields = ({
+  message,
+  cancelRequest,
+}: RunLevelStatus): Pick<RunContent, 'message' | 'cancelRequest'> => ({
   ...(message !== undefined && { message }),
   ...(cancelRequest !== undefined && { cancelRequest }),
 });
@@ -124,7 +132,7 @@ const noticeOf = ({ message, cancelRequest }: Shown): Pick<RunContent, 'message'
  * Returns the function that records a stage's final status. While a terminated stage is being settled, the run's
  * message shows what that is waiting for.
  */
-function createSettle(run: {
+function createStageRecorder(run: {
   stages: StageStatus[];
   outbox: Outbox<StageUpdate>;
   announce: (message: string) => void;
@@ -132,22 +140,22 @@ function createSettle(run: {
 }): RunContext['settle'] {
   const { stages, outbox, announce, touch } = run;
   /** Whether the run's message currently shows a note about settling. */
-  let isTold = false;
+  let isShowingNote = false;
   listenForRunNotes((text) => {
-    isTold = true;
+    isShowingNote = true;
     announce(text);
   });
   return (index, status, detail, settled = []) => {
     stages[index] = status;
     outbox.put({
       index,
-      status: detail === 'told' ? shellOf(status) : status,
+      status: detail === 'told' ? withoutWorkflows(status) : status,
       ...(detail !== undefined && { [detail]: true }),
       ...(settled.length > 0 && { settled }),
     });
-    setCurrentDetails(describe(stages));
-    if (isTold && detail === 'interrupted') {
-      isTold = false;
+    setCurrentDetails(describeStages(stages));
+    if (isShowingNote && detail === 'interrupted') {
+      isShowingNote = false;
       announce(`the unfinished work of stage "${status.name}" is settled`);
     }
     touch();
@@ -160,7 +168,7 @@ function initialStages({ stages, undo, undoStatuses }: RunInput): StageStatus[] 
   return undoStatuses?.map((status, index) => planned.get(index) ?? status) ?? stages.map(pendingStage);
 }
 
-function skipWhole(status: StageStatus, cause: Cause, at: string): StageStatus {
+function skipStage(status: StageStatus, cause: Cause, at: string): StageStatus {
   const skipped = { phase: 'Skipped', reason: cause.reason, message: cause.message, completionTime: at };
   return {
     ...status,
@@ -180,7 +188,7 @@ function skipWhole(status: StageStatus, cause: Cause, at: string): StageStatus {
 }
 
 /** Formats the run's details for the Web UI, one line per stage. They add nothing to the history. */
-const describe = (stages: readonly StageStatus[]): string =>
+const describeStages = (stages: readonly StageStatus[]): string =>
   stages
     .map(
       (stage) =>

@@ -1,10 +1,10 @@
 import { ActivityCancellationType, proxyActivities } from '@temporalio/workflow';
 import { traitsOf } from '../../api/plan/actions/traits.js';
 import type { ActionInput } from '../../api/plan/snapshot/run.js';
-import { cutSummary } from '../core/text.js';
+import { truncateSummary } from '../core/text.js';
 import type { RunBounds } from './contract.js';
 import type { ActionOutcome, ActionTask, SettleCause, WorkerActivities } from './contract-tasks.js';
-import { routeOf, withFallback, withLastResort } from './site.js';
+import { activityRoute, withFallback, withLastResort } from './site.js';
 
 /**
  * Extra time that the server allows beyond an attempt's timeout, so that the attempt can end itself and return its
@@ -37,16 +37,16 @@ const WAIT_HEARTBEAT_TIMEOUT_MS = 30_000;
 export function actionActivities(
   action: ActionInput,
   task: ActionTask,
-  options: { scheduleToCloseMs: number | undefined; letsGo: boolean },
+  options: { scheduleToCloseMs: number | undefined; abandonOnCancel: boolean },
 ): WorkerActivities {
-  const { scheduleToCloseMs, letsGo } = options;
+  const { scheduleToCloseMs, abandonOnCancel } = options;
   const { isWait } = traitsOf(task.type);
   return proxyActivities<WorkerActivities>({
-    ...routeOf(task, queueOf(task)),
+    ...activityRoute(task, queueOf(task)),
     startToCloseTimeout: action.timeoutMs + SERVER_GRACE_MS,
     ...(scheduleToCloseMs !== undefined && { scheduleToCloseTimeout: scheduleToCloseMs }),
     heartbeatTimeout: isWait === true ? WAIT_HEARTBEAT_TIMEOUT_MS : HEARTBEAT_TIMEOUT_MS,
-    cancellationType: letsGo
+    cancellationType: abandonOnCancel
       ? ActivityCancellationType.TRY_CANCEL
       : ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: {
@@ -55,7 +55,7 @@ export function actionActivities(
       maximumInterval: '15s',
       maximumAttempts: action.retry.limit + 1 + LOST_ATTEMPTS,
     },
-    summary: cutSummary(action.name),
+    summary: truncateSummary(action.name),
   });
 }
 
@@ -76,7 +76,7 @@ export function helperActivities(
   { task, bounds, endless }: { task: Pick<ActionTask, 'run' | 'site'>; bounds: RunBounds; endless?: boolean },
 ): WorkerActivities {
   return proxyActivities<WorkerActivities>({
-    ...routeOf(task, 'urgent'),
+    ...activityRoute(task, 'urgent'),
     startToCloseTimeout: '1m',
     heartbeatTimeout: HEARTBEAT_TIMEOUT_MS,
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
@@ -84,20 +84,20 @@ export function helperActivities(
       initialInterval: '500ms',
       backoffCoefficient: 2,
       maximumInterval: '15s',
-      ...(endless !== true && { maximumAttempts: triesOf(bounds) }),
+      ...(endless !== true && { maximumAttempts: maxSettleAttempts(bounds) }),
     },
-    summary: cutSummary(label),
+    summary: truncateSummary(label),
   });
 }
 
-const triesOf = (bounds: RunBounds): number => Math.max(5, Math.ceil(bounds.settleMs / 15_000));
+const maxSettleAttempts = (bounds: RunBounds): number => Math.max(5, Math.ceil(bounds.settleMs / 15_000));
 
 const STOP_WAIT_MS = 300_000;
 
 /** Adds stop limits to a task whose work can outlive its attempt, such as a Job. */
 export const withStop = (task: ActionTask, bounds: RunBounds): ActionTask =>
   traitsOf(task.type).lingers === true
-    ? { ...task, stop: { waitMs: bounds.stopWaitMs ?? STOP_WAIT_MS, tries: triesOf(bounds) } }
+    ? { ...task, stop: { waitMs: bounds.stopWaitMs ?? STOP_WAIT_MS, tries: maxSettleAttempts(bounds) } }
     : task;
 
 /**

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
-import { applyOutcome, closeWorkflow, failedItself, heldByNeeds, skipWorkflow } from './outcome.js';
+import { applyOutcome, closeWorkflow, failedOnItsOwn, checkDependencies, skipWorkflow } from './outcome.js';
 
 const workflow = (
   ...actions: { phase: string; reason?: string; message?: string }[]
@@ -81,7 +81,7 @@ it("keeps an action's existing outputs if the outcome has none", () => {
 });
 
 it.each(['Cancelled', 'FailFast', 'StageFailed'])("does not count %s as the item's own failure", (reason) => {
-  expect(failedItself({ phase: 'Failed', reason })).toBe(false);
+  expect(failedOnItsOwn({ phase: 'Failed', reason })).toBe(false);
 });
 
 describe('checkDependencies', () => {
@@ -91,14 +91,14 @@ describe('checkDependencies', () => {
     ...(reason !== undefined && { reason }),
   });
   const held = (graph: boolean, ...items: ReturnType<typeof item>[]) =>
-    heldByNeeds([...items.keys()], items, { graph, what: 'stage' });
+    checkDependencies([...items.keys()], items, { graph, what: 'stage' });
 
   it('waits for unfinished dependencies, in a graph and in list order', () => {
     for (const graph of [true, false]) {
       expect(held(graph, item('Succeeded'), item('Running'))).toBe('wait');
       expect(held(graph, item('Succeeded'))).toBeUndefined();
     }
-    expect(heldByNeeds([3], [], { graph: true, what: 'stage' })).toBe('wait');
+    expect(checkDependencies([3], [], { graph: true, what: 'stage' })).toBe('wait');
   });
 
   it('blocks an item in a graph after a failure or an unintentional skip', () => {

@@ -1,9 +1,9 @@
 /** Writes outcomes to the status of actions and workflows, and determines their effect on dependents. */
 import { isTerminalItem } from '../../api/core/phase.js';
-import { between, progressOf } from '../../api/plan/progress.js';
+import { formatElapsed, progressOf } from '../../api/plan/progress.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
-import type { Turn } from '../core/lanes.js';
-import { now, skip, writeOutcome } from '../core/outcome.js';
+import type { ScheduleDecision } from '../core/lanes.js';
+import { now, markSkipped, writeOutcome } from '../core/outcome.js';
 import type { Cause, ItemStatus } from '../core/outcome.js';
 import type { ActionOutcome } from './contract-tasks.js';
 
@@ -15,13 +15,14 @@ export const isInterrupted = ({ reason }: Pick<ItemStatus, 'reason'>): boolean =
   INTERRUPTIONS.has(reason ?? '');
 
 /** Whether an item failed on its own, not because it was interrupted. */
-export const failedItself = (item: ItemStatus): boolean => item.phase === 'Failed' && !isInterrupted(item);
+export const failedOnItsOwn = (item: ItemStatus): boolean => item.phase === 'Failed' && !isInterrupted(item);
 
 /** Reasons for intentional skips, which satisfy dependents. */
-const MEANT = new Set(['WhenFalse', 'SkippedByUser', 'NotDelivered', 'OtherMode', 'NoDelete']);
+const INTENTIONAL_SKIPS = new Set(['WhenFalse', 'SkippedByUser', 'NotDelivered', 'OtherMode', 'NoDelete']);
 
 /** Whether a skip was intentional, so that the item's dependents still run (S4.10). */
-export const isMeantSkip = (reason: string | undefined): boolean => reason !== undefined && MEANT.has(reason);
+export const isIntentionalSkip = (reason: string | undefined): boolean =>
+  reason !== undefined && INTENTIONAL_SKIPS.has(reason);
 
 /**
  * Returns `wait` or a cause to skip if an item's dependencies block it, and undefined if it can start.
@@ -30,17 +31,18 @@ export const isMeantSkip = (reason: string | undefined): boolean => reason !== u
  * @param options.graph false for list order, where an earlier failure does not block the item under the Continue policy
  * @param options.what the noun for the items in messages
  */
-export function heldByNeeds(
+export function checkDependencies(
   needs: readonly number[],
   items: readonly (ItemStatus & { name: string })[],
   { graph, what }: { graph: boolean; what: string },
-): Exclude<Turn, 'start'> | undefined {
+): Exclude<ScheduleDecision, 'start'> | undefined {
   for (const need of needs) {
     const dependency = items[need];
     if (dependency === undefined || !isTerminalItem(dependency.phase)) return 'wait';
     if (!graph) continue;
     const isMissing =
-      dependency.phase === 'Failed' || (dependency.phase === 'Skipped' && !isMeantSkip(dependency.reason));
+      dependency.phase === 'Failed' ||
+      (dependency.phase === 'Skipped' && !isIntentionalSkip(dependency.reason));
     if (isMissing) {
       return { reason: 'DependencyFailed', message: `${what} "${dependency.name}" did not succeed` };
     }
@@ -55,32 +57,34 @@ export function applyOutcome(status: ActionStatus, outcome: ActionOutcome): void
 
 /** Skips a workflow and all its pending actions. */
 export function skipWorkflow(status: WorkflowExecutionStatus, cause: Cause): void {
-  for (const action of status.actionStatuses ?? []) if (action.phase === 'Pending') skip(action, cause);
+  for (const action of status.actionStatuses ?? [])
+    if (action.phase === 'Pending') markSkipped(action, cause);
   status.progress = progressOf(status.actionStatuses ?? []);
-  skip(status, cause);
+  markSkipped(status, cause);
 }
 
 /** Sets a workflow's terminal phase after all its actions have ended. */
 export function closeWorkflow(status: WorkflowExecutionStatus): void {
   const actions = status.actionStatuses ?? [];
-  const failed = actions.find(failedItself);
-  const cut = actions.find(
-    (action) => action.phase === 'Failed' || (action.phase === 'Skipped' && !isMeantSkip(action.reason)),
+  const failed = actions.find(failedOnItsOwn);
+  const interrupted = actions.find(
+    (action) =>
+      action.phase === 'Failed' || (action.phase === 'Skipped' && !isIntentionalSkip(action.reason)),
   );
   delete status.currentAction;
   delete status.reason;
   delete status.message;
   status.completionTime = now();
-  status.duration = between(status.startTime ?? status.completionTime, status.completionTime);
+  status.duration = formatElapsed(status.startTime ?? status.completionTime, status.completionTime);
   status.progress = progressOf(actions);
   if (failed !== undefined) {
     status.phase = 'Failed';
     status.reason = 'ActionFailed';
     status.message = `action "${failed.name}" failed: ${failed.message ?? failed.reason ?? 'no reason given'}`;
-  } else if (cut !== undefined) {
+  } else if (interrupted !== undefined) {
     status.phase = 'Failed';
-    status.reason = cut.reason;
-    status.message = `action "${cut.name}" was stopped: ${cut.message ?? cut.reason ?? ''}`;
+    status.reason = interrupted.reason;
+    status.message = `action "${interrupted.name}" was stopped: ${interrupted.message ?? interrupted.reason ?? ''}`;
   } else if (actions.length > 0 && actions.every((action) => action.phase === 'Skipped')) {
     status.phase = 'Skipped';
     status.reason = actions[0]?.reason;

@@ -5,7 +5,7 @@ import type { WorkflowExecutionStatus } from '../../api/plan/types.js';
 import { PLAN_SIGNALS } from './contract.js';
 import type { Resolution, RunBounds } from './contract.js';
 import type { MirrorUpdate } from './contract-updates.js';
-import { isMeantSkip } from './outcome.js';
+import { isIntentionalSkip } from './outcome.js';
 
 /** A user's decisions for a paused stage. */
 export const retrySignal = defineSignal<[Resolution?]>(PLAN_SIGNALS.retry);
@@ -17,7 +17,7 @@ const MAX_REMINDERS = 100;
 /** Runs started before 0.2 may have sent more reminders. */
 const REMINDERS_BOUNDED = 'reminders-bounded';
 
-interface Ruling {
+interface PauseDecision {
   kind: 'retry' | 'skip' | 'abort';
   resolution: Resolution;
 }
@@ -43,15 +43,15 @@ export interface Pauses {
 
 /** Handles the decision signals. A decision applies to every workflow in the stage that is paused when it arrives. */
 export function createPauses(setup: PauseSetup): Pauses {
-  const waiting = new Map<WorkflowExecutionStatus, { message: string; ruling?: Ruling }>();
+  const waiting = new Map<WorkflowExecutionStatus, { message: string; ruling?: PauseDecision }>();
   // Counts pauses and reminders, so that each is reported once.
   let reminder = 0;
-  const rule = (kind: Ruling['kind']) => (resolution?: Resolution) => {
+  const decisionHandler = (kind: PauseDecision['kind']) => (resolution?: Resolution) => {
     for (const entry of waiting.values()) entry.ruling ??= { kind, resolution: resolution ?? {} };
   };
-  setHandler(retrySignal, rule('retry'));
-  setHandler(skipSignal, rule('skip'));
-  setHandler(abortSignal, rule('abort'));
+  setHandler(retrySignal, decisionHandler('retry'));
+  setHandler(skipSignal, decisionHandler('skip'));
+  setHandler(abortSignal, decisionHandler('abort'));
 
   return {
     current: () => {
@@ -61,7 +61,7 @@ export function createPauses(setup: PauseSetup): Pauses {
         : { stage: setup.stage, message: messages.join('; '), reminder };
     },
     async wait(workflow) {
-      const entry: { message: string; ruling?: Ruling } = { message: workflow.message ?? '' };
+      const entry: { message: string; ruling?: PauseDecision } = { message: workflow.message ?? '' };
       waiting.set(workflow, entry);
       reopen(workflow, `paused: ${entry.message}; retry, skip or abort`);
       const decided = (): boolean => entry.ruling !== undefined || setup.scope.consideredCancelled;
@@ -92,7 +92,7 @@ function reopen(workflow: WorkflowExecutionStatus, message: string): void {
 }
 
 /** Retries or skips the failed actions, and resets the actions that were skipped because of them to Pending. */
-function resolveFailures(workflow: WorkflowExecutionStatus, { kind, resolution }: Ruling): void {
+function resolveFailures(workflow: WorkflowExecutionStatus, { kind, resolution }: PauseDecision): void {
   const by = resolution.requestedBy === undefined ? '' : ` by ${resolution.requestedBy} (not verified)`;
   const why = resolution.reason === undefined ? '' : `: ${resolution.reason}`;
   for (const action of workflow.actionStatuses ?? []) {
@@ -101,7 +101,10 @@ function resolveFailures(workflow: WorkflowExecutionStatus, { kind, resolution }
       action.message = `skipped${by}${why}; it had failed: ${action.message ?? action.reason ?? ''}`;
       action.phase = 'Skipped';
       action.reason = 'SkippedByUser';
-    } else if (action.phase === 'Failed' || (action.phase === 'Skipped' && !isMeantSkip(action.reason))) {
+    } else if (
+      action.phase === 'Failed' ||
+      (action.phase === 'Skipped' && !isIntentionalSkip(action.reason))
+    ) {
       action.phase = 'Pending';
       delete action.completionTime;
       delete action.reason;

@@ -1,6 +1,6 @@
 import { ActivityFailure, CancelledFailure, isCancellation } from '@temporalio/workflow';
-import { innermost } from '../core/failure.js';
-import type { ActionOutcome, ActionTask, NotBegun } from './contract-tasks.js';
+import { rootCauseMessage } from '../core/failure.js';
+import type { ActionOutcome, ActionTask, NotStarted } from './contract-tasks.js';
 
 /**
  * Calls an activity that prepares an effect. Returns its result, or the outcome of an action that cannot start.
@@ -11,28 +11,28 @@ import type { ActionOutcome, ActionTask, NotBegun } from './contract-tasks.js';
  */
 export async function prepareEffect<T extends { kind: string }>(
   { round }: Pick<ActionTask, 'round'>,
-  ask: () => Promise<T | NotBegun>,
-  words: { cancelled: string; reason: string; problem: string },
+  prepare: () => Promise<T | NotStarted>,
+  messages: { cancelled: string; reason: string; problem: string },
 ): Promise<{ ready: T } | { ended: ActionOutcome }> {
-  const none = { round, retryCount: 0 };
+  const counts = { round, retryCount: 0 };
   try {
-    const outcome = await ask();
-    if (!isNotBegun(outcome)) return { ready: outcome };
+    const outcome = await prepare();
+    if (!isNotStarted(outcome)) return { ready: outcome };
     const { kind, reason, message } = outcome;
     return {
       ended:
         kind === 'skipped'
-          ? { phase: 'Skipped', reason, message, ...none }
-          : { phase: 'Failed', reason, message, effect: 'None', ...none },
+          ? { phase: 'Skipped', reason, message, ...counts }
+          : { phase: 'Failed', reason, message, effect: 'None', ...counts },
     };
   } catch (error) {
     if (!(error instanceof ActivityFailure) && !(error instanceof CancelledFailure)) throw error;
     const why = isCancellation(error)
-      ? { reason: 'Cancelled', message: words.cancelled }
-      : { reason: words.reason, message: `${words.problem}: ${innermost(error)}` };
-    return { ended: { phase: 'Failed', ...why, effect: 'None', ...none } };
+      ? { reason: 'Cancelled', message: messages.cancelled }
+      : { reason: messages.reason, message: `${messages.problem}: ${rootCauseMessage(error)}` };
+    return { ended: { phase: 'Failed', ...why, effect: 'None', ...counts } };
   }
 }
 
-const isNotBegun = (outcome: { kind: string }): outcome is NotBegun =>
+const isNotStarted = (outcome: { kind: string }): outcome is NotStarted =>
   outcome.kind === 'skipped' || outcome.kind === 'failed';

@@ -1,7 +1,7 @@
 /** Derives the status of an undone stage from the outcomes of its steps. */
-import { between, progressOf } from '../../api/plan/progress.js';
+import { formatElapsed, progressOf } from '../../api/plan/progress.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
-import { now, skip } from '../core/outcome.js';
+import { now, markSkipped } from '../core/outcome.js';
 
 /** Sets a workflow's terminal phase after its undo steps have ended. A Skipped workflow stays Skipped. */
 export function closeUndoneWorkflow(workflow: WorkflowExecutionStatus): void {
@@ -13,11 +13,11 @@ export function closeUndoneWorkflow(workflow: WorkflowExecutionStatus): void {
   );
   workflow.progress = progressOf(actions);
   if (workflow.startTime === undefined) {
-    skip(workflow, { reason: stopped?.reason ?? 'UndoStopped', message: stopped?.message ?? '' });
+    markSkipped(workflow, { reason: stopped?.reason ?? 'UndoStopped', message: stopped?.message ?? '' });
     return;
   }
   workflow.completionTime = now();
-  workflow.duration = between(workflow.startTime, workflow.completionTime);
+  workflow.duration = formatElapsed(workflow.startTime, workflow.completionTime);
   workflow.phase = stopped === undefined ? 'Succeeded' : 'Failed';
   if (stopped !== undefined) {
     workflow.reason = stopped.reason === 'Cancelled' ? 'Cancelled' : 'UndoFailed';
@@ -33,15 +33,15 @@ export function closeUndoneWorkflow(workflow: WorkflowExecutionStatus): void {
  */
 export function closeUndoneStage(
   status: StageStatus,
-  { failed, isCut }: { failed: ActionStatus | undefined; isCut: boolean },
+  { failed, isInterrupted }: { failed: ActionStatus | undefined; isInterrupted: boolean },
 ): void {
   status.completionTime = now();
-  status.duration = between(status.startTime ?? status.completionTime, status.completionTime);
+  status.duration = formatElapsed(status.startTime ?? status.completionTime, status.completionTime);
   if (failed !== undefined) {
     status.phase = 'Failed';
     status.reason = failed.reason === 'Cancelled' ? 'Cancelled' : 'UndoFailed';
     status.message = `undoing "${failed.name}" failed: ${failed.message ?? failed.reason ?? ''}`;
-  } else if (isCut) {
+  } else if (isInterrupted) {
     status.phase = 'Failed';
     status.reason = 'Cancelled';
     status.message = 'the run was cancelled before everything was undone';

@@ -8,9 +8,9 @@ import type {
   StageResult,
   StageRollbackInput,
   StageRunInput,
-  StageVouchers,
+  StageSeals,
 } from './contract.js';
-import type { FinishUpdate, Settled } from './contract-updates.js';
+import type { FinishUpdate, SettledAction } from './contract-updates.js';
 
 export interface RunContext {
   input: RunInput;
@@ -22,7 +22,7 @@ export interface RunContext {
   rollback: CancellationScope;
   isCancelled: () => boolean;
   /** The workers' seals for finished stages, by index. A rollback within the run needs them. */
-  vouchers: Map<number, StageVouchers>;
+  vouchers: Map<number, StageSeals>;
   /** Allocates the next number in completion order. */
   nextOrder: () => number;
   /** Sets the run's one-line status message. */
@@ -36,7 +36,7 @@ export interface RunContext {
     status: StageStatus,
     detail?: 'interrupted' | 'told',
     /** With `interrupted`: the settled outcomes of unfinished actions. */
-    settled?: Settled[],
+    settled?: SettledAction[],
   ) => void;
   /** Skips a stage and everything in it that has not ended. */
   skip: (index: number, cause: Cause) => void;
@@ -51,7 +51,7 @@ export interface InterruptedChild {
   /** A user-facing explanation. */
   interrupted: string;
   /** The settled outcomes of unfinished actions. Absent if the child started nothing. */
-  settled?: Settled[];
+  settled?: SettledAction[];
 }
 
 export interface ChildRequest {
@@ -62,7 +62,7 @@ export interface ChildRequest {
 }
 
 /** A run's result before it is written to status. */
-export interface Verdict {
+export interface RunConclusion {
   phase: RunResult['phase'];
   reason: string;
   message: string;

@@ -3,7 +3,7 @@ import { startMirror } from '../core/mirror.js';
 import type { Mirror, MirrorSetup } from '../core/mirror.js';
 import type { RunIdentity, RunMirrorOptions } from './contract.js';
 import type { BridgeActivities } from './contract-bridge.js';
-import { envelopeOf } from './contract-updates.js';
+import { buildRunEnvelope } from './contract-updates.js';
 import type { MirrorUpdate } from './contract-updates.js';
 
 /** The content of a status update from a run or one of its stages. */
@@ -26,7 +26,7 @@ export function startRunMirror({ run, from, ...setup }: RunMirrorSetup): RunMirr
     // status.
     send: (content, sequence) =>
       setup.options.envelope === true
-        ? mirror(envelopeOf(run, from, sequence, content))
+        ? mirror(buildRunEnvelope(run, from, sequence, content))
         : mirror({ run, from, sequence, ...content }),
   });
 }

@@ -8,14 +8,18 @@ import { rollbackOf } from '../../api/plan/actions/action-defaults.js';
 import type { ApprovalAnswer } from '../../api/plan/actions/approval-answers.js';
 import type { ActionAddress, ActionBody } from '../../api/plan/snapshot/run.js';
 import type { ActionStatus } from '../../api/plan/types.js';
-import { traceOf } from '../../api/plan/undo/trace.js';
+import { extractEffectTrace } from '../../api/plan/undo/trace.js';
 import type { EffectTrace } from '../../api/plan/undo/trace.js';
 import { rollbackWorkflowId, settlementWorkflowId, stageWorkflowId } from './contract.js';
 import type { RunIdentity, SettlementInput } from './contract.js';
 import type { ActionTask, CleanupTask, ClusterTarget } from './contract-tasks.js';
 
 /** An action's position without its cluster. */
-const placeOf = ({ stage, workflow, action }: ActionAddress): ActionAddress => ({ stage, workflow, action });
+const withoutCluster = ({ stage, workflow, action }: ActionAddress): ActionAddress => ({
+  stage,
+  workflow,
+  action,
+});
 
 /** The seal of a run covers all other fields of its identity. */
 export const sealedRun = ({ seal: _, ...run }: RunIdentity): Omit<RunIdentity, 'seal'> => run;
@@ -30,7 +34,7 @@ export const sealedBody = (part: {
   at: ActionAddress;
   direction: ActionTask['direction'];
   body: ActionBody;
-}): unknown => ({ ...part, at: placeOf(part.at) });
+}): unknown => ({ ...part, at: withoutCluster(part.at) });
 
 /** The value that the seal of a revert step covers. `clusterId` is set for a step in one cluster. */
 export const sealedStep = (step: {
@@ -49,7 +53,7 @@ export const sealedCluster = (part: {
   target: Pick<ClusterTarget, 'cluster' | 'clusterId'>;
 }): unknown => ({
   uid: part.uid,
-  at: placeOf(part.at),
+  at: withoutCluster(part.at),
   cluster: part.target.cluster,
   clusterId: part.target.clusterId,
 });
@@ -75,7 +79,8 @@ export const sealedEffect = ({
 }): unknown => ({ uid, at, trace });
 
 /** Whether an action left nothing that an undo would need a seal for. */
-export const isTraceless = (trace: EffectTrace | undefined): boolean => marksOf(trace ?? {}).length === 0;
+export const isEmptyEffect = (trace: EffectTrace | undefined): boolean =>
+  listEffectItems(trace ?? {}).length === 0;
 
 /** Verifies a seal. */
 export type SealCheck = (
@@ -85,7 +90,7 @@ export type SealCheck = (
 ) => Promise<{ kind: 'sealed' } | { kind: 'unknownKey'; keyId: string } | { kind: 'wrong' }>;
 
 /** The result of authenticating a run or a task. */
-export type Vouched =
+export type TaskVerification =
   | { kind: 'vouched' }
   /** The run has no seal: a release without seals started it, or it is forged. */
   | { kind: 'unsealed' }
@@ -93,11 +98,11 @@ export type Vouched =
   /** Permanent. `what` completes the phrase "cannot authenticate …". */
   | { kind: 'refused'; what: string };
 
-const VOUCHED: Vouched = { kind: 'vouched' };
-const refused = (what: string): Vouched => ({ kind: 'refused', what });
+const VERIFIED: TaskVerification = { kind: 'vouched' };
+const refused = (what: string): TaskVerification => ({ kind: 'refused', what });
 
 /** The IDs of a run's workflows that may act on a stage. */
-const workflowsOf = (runId: string, stage: number): string[] => {
+const allowedWorkflowIds = (runId: string, stage: number): string[] => {
   const own = [stageWorkflowId(runId, stage), rollbackWorkflowId(runId, stage)];
   return [runId, ...own, ...own.map(settlementWorkflowId)];
 };
@@ -108,19 +113,19 @@ const workflowsOf = (runId: string, stage: number): string[] => {
  * @param caller the ID of the workflow that scheduled the activity according to Temporal, or undefined if no workflow
  *   did
  */
-export async function checkRun(
+export async function verifyRunSeal(
   run: RunIdentity,
   { caller, stage }: { caller: string | undefined; stage?: number | undefined },
   check: SealCheck,
-): Promise<Vouched> {
+): Promise<TaskVerification> {
   const { workflowId = '', seal } = run;
   if (seal === undefined) return { kind: 'unsealed' };
   const checked = await check('run', sealedRun(run), seal);
   if (checked.kind === 'unknownKey') return checked;
   if (checked.kind === 'wrong') return refused("the run's identity");
-  const callers = stage === undefined ? [workflowId] : workflowsOf(workflowId, stage);
+  const callers = stage === undefined ? [workflowId] : allowedWorkflowIds(workflowId, stage);
   return caller !== undefined && callers.includes(caller)
-    ? VOUCHED
+    ? VERIFIED
     : refused(`the request from ${caller === undefined ? 'outside a workflow' : `workflow "${caller}"`}`);
 }
 
@@ -139,14 +144,14 @@ interface Claim {
  *
  * Timeouts and retries, which Temporal controls, and the values that actions pass to each other are not covered.
  */
-export async function checkTask(
+export async function verifyTaskSeals(
   task: ActionTask,
   caller: string | undefined,
   check: SealCheck,
-): Promise<Vouched> {
+): Promise<TaskVerification> {
   const { run, at } = task;
-  const vouched = await checkRun(run, { caller, stage: at.stage }, check);
-  if (vouched.kind !== 'vouched') return vouched;
+  const verification = await verifyRunSeal(run, { caller, stage: at.stage }, check);
+  if (verification.kind !== 'vouched') return verification;
   const isUndo = task.direction === 'undo';
   // A forged task may violate its TypeScript type.
   if (!isUndo && task.direction !== 'forward') return refused('the direction of the task');
@@ -155,15 +160,15 @@ export async function checkTask(
   const known = task.forward?.outputs?.priorRef;
   if (isUndo && task.prior !== undefined && canonicalJson(task.prior) !== canonicalJson(known ?? null))
     return refused('the state to restore');
-  for (const { purpose, what, value, seal } of claimsOf(task)) {
+  for (const { purpose, what, value, seal } of collectClaims(task)) {
     const found = await check(purpose, value, seal);
     if (found.kind === 'unknownKey') return found;
     if (found.kind === 'wrong') return refused(what);
   }
-  return isUndo && run.operation === 'Execute' ? checkEffects(task, check) : VOUCHED;
+  return isUndo && run.operation === 'Execute' ? verifyEffectSeals(task, check) : VERIFIED;
 }
 
-function claimsOf(task: ActionTask | CleanupTask): Claim[] {
+function collectClaims(task: ActionTask | CleanupTask): Claim[] {
   const { run, at, direction, body, seals = {}, forward, outputs, clusterId } = task;
   const { uid } = run;
   const claims: Claim[] = [];
@@ -176,7 +181,7 @@ function claimsOf(task: ActionTask | CleanupTask): Claim[] {
   const isUndoneByRevert = run.operation === 'Revert' && direction === 'undo';
   if (run.operation === 'Revert') {
     // A rollback hook resolves its own clusters.
-    const step = isUndoneByRevert ? { at, clusterId } : { at: placeOf(at) };
+    const step = isUndoneByRevert ? { at, clusterId } : { at: withoutCluster(at) };
     const value = sealedStep({ uid, direction, forward, outputs, ...step });
     claims.push({ purpose: 'undo', what: 'the revert step', value, seal: seals.step });
   }
@@ -186,28 +191,33 @@ function claimsOf(task: ActionTask | CleanupTask): Claim[] {
     claims.push({ purpose: 'cluster', what: `cluster "${at.cluster}"`, value, seal: seals.cluster });
   }
   if ('made' in task) {
-    const trace = traceOf(task.made) ?? {};
+    const trace = extractEffectTrace(task.made) ?? {};
     const value = sealedEffect({ uid, at, trace });
-    if (!isTraceless(trace))
+    if (!isEmptyEffect(trace))
       claims.push({ purpose: 'effect', what: 'the objects to delete', value, seal: task.madeSeal });
   }
   return claims;
 }
 
 /** Verifies that workers sealed every effect that a rollback within the run undoes. */
-async function checkEffects({ run, at, forward, seals }: ActionTask, check: SealCheck): Promise<Vouched> {
-  const claimed = traceOf(forward?.outputs) ?? {};
-  const vouched = new Set<string>();
+async function verifyEffectSeals(
+  { run, at, forward, seals }: ActionTask,
+  check: SealCheck,
+): Promise<TaskVerification> {
+  const claimed = extractEffectTrace(forward?.outputs) ?? {};
+  const sealedItems = new Set<string>();
   for (const { seal, trace = claimed } of seals?.effects ?? []) {
     const found = await check('effect', sealedEffect({ uid: run.uid, at, trace }), seal);
     if (found.kind === 'unknownKey') return found;
-    if (found.kind === 'sealed') for (const mark of marksOf(trace)) vouched.add(mark);
+    if (found.kind === 'sealed') for (const item of listEffectItems(trace)) sealedItems.add(item);
   }
-  return marksOf(claimed).every((mark) => vouched.has(mark)) ? VOUCHED : refused('the effect to undo');
+  return listEffectItems(claimed).every((item) => sealedItems.has(item))
+    ? VERIFIED
+    : refused('the effect to undo');
 }
 
 /** Returns one string for each item in an effect. */
-const marksOf = ({ jobRef, created = [], priorRef }: EffectTrace): string[] =>
+const listEffectItems = ({ jobRef, created = [], priorRef }: EffectTrace): string[] =>
   [
     ...created.map((one) => ['created', one]),
     ...(jobRef === undefined ? [] : [['job', jobRef]]),
@@ -218,10 +228,13 @@ const marksOf = ({ jobRef, created = [], priorRef }: EffectTrace): string[] =>
  * Verifies that a task's name and type match its action, because they determine which handler runs it and how its
  * effect is found later. Call it once the body is known, which may require reading the snapshot.
  */
-export function checkAction({ name, type, direction }: ActionTask, { action }: ActionBody): Vouched {
+export function verifyTaskMatchesAction(
+  { name, type, direction }: ActionTask,
+  { action }: ActionBody,
+): TaskVerification {
   const rollback = direction === 'undo' ? rollbackOf(action) : undefined;
   return name === action.name && type === (rollback ?? action).type
-    ? VOUCHED
+    ? VERIFIED
     : refused(`action "${name}" of type ${type} at this position`);
 }
 
@@ -229,7 +242,7 @@ export function checkAction({ name, type, direction }: ActionTask, { action }: A
  * Returns the task with its effective mode. The hooks of a rollback within a run use mode Rollback, which the run's
  * identity does not record.
  */
-export function inItsMode<T extends ActionTask>(task: T, caller: string | undefined): T {
+export function withEffectiveMode<T extends ActionTask>(task: T, caller: string | undefined): T {
   const { run, at, direction } = task;
   const isHook =
     run.operation === 'Execute' &&
@@ -247,18 +260,18 @@ export interface SealRefusal extends Refusal {
 }
 
 /** Returns a user-facing explanation of a failed verification, or undefined if it succeeded. */
-export function explain(
-  vouched: Vouched,
+export function describeSealFailure(
+  verification: TaskVerification,
   { namespace, name }: Pick<RunIdentity, 'namespace' | 'name'>,
 ): SealRefusal | undefined {
   const run = `run ${namespace}/${name}`;
-  switch (vouched.kind) {
+  switch (verification.kind) {
     case 'vouched':
       return undefined;
     case 'unknownKey':
       return {
         reason: 'SealKeyUnknown',
-        message: `${run} is sealed with key "${vouched.keyId}", which is not in this component's keyring; restore the key to the keyring, or cancel the run`,
+        message: `${run} is sealed with key "${verification.keyId}", which is not in this component's keyring; restore the key to the keyring, or cancel the run`,
         final: false,
       };
     case 'unsealed':
@@ -270,7 +283,7 @@ export function explain(
     case 'refused':
       return {
         reason: 'NotSealed',
-        message: `cannot authenticate ${vouched.what} in ${run}, so nothing was done; check who can start and modify workflows in Temporal`,
+        message: `cannot authenticate ${verification.what} in ${run}, so nothing was done; check who can start and modify workflows in Temporal`,
         final: true,
       };
   }

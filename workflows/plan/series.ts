@@ -1,6 +1,6 @@
 import type { ActionInput } from '../../api/plan/snapshot/run.js';
 import type { ActionOutputs } from '../../api/plan/types.js';
-import type { Nudges } from '../core/nudges.js';
+import type { RefreshSignals } from '../core/nudges.js';
 import type { Approvals } from './approvals.js';
 import type { RunBounds } from './contract.js';
 import type { ActionTask } from './contract-tasks.js';
@@ -14,9 +14,9 @@ export interface SeriesSetup {
   /** The time limit for all attempts of an undo, in milliseconds. */
   totalMs?: number;
   /** Reports what a step is waiting for. */
-  say?: (message: string, outputs?: ActionOutputs) => void;
+  report?: (message: string, outputs?: ActionOutputs) => void;
   /** Receives answers to approvals. Absent in an undo. */
   approvals?: Approvals;
   /** Receives refresh signals when a nested execution changes. */
-  nudges?: Nudges;
+  refreshes?: RefreshSignals;
 }

@@ -1,10 +1,10 @@
 import { defineQuery, setHandler, workflowInfo } from '@temporalio/workflow';
 import { QUERIES, settlementWorkflowId } from './contract.js';
 import type { SettlementInput } from './contract.js';
-import type { Settled } from './contract-updates.js';
-import { settleLeft } from './left-behind.js';
+import type { SettledAction } from './contract-updates.js';
+import { settleUnfinishedWork } from './left-behind.js';
 import { listenForMessages } from './notes.js';
-import { notSealed } from './origin.js';
+import { notSealedFailure } from './origin.js';
 
 /** The `waitsFor` query returns what settling is waiting for, if a worker has reported it. */
 export const waitsForQuery = defineQuery<string | undefined>(QUERIES.waitsFor);
@@ -15,16 +15,16 @@ export const waitsForQuery = defineQuery<string | undefined>(QUERIES.waitsFor);
  * the run can still execute it.
  *
  * @returns the outcomes of the unfinished actions
- * @throws ApplicationFailure `NotSealed` if its workflow ID is not the stage's settlement ID
+ * @throws ApplicationFailure `PlacementSealRejection` if its workflow ID is not the stage's settlement ID
  */
-export async function drStageSettlement(input: SettlementInput): Promise<Settled[]> {
+export async function drStageSettlement(input: SettlementInput): Promise<SettledAction[]> {
   // The bridge and the worker use this ID to determine which stage the workflow may act on.
   if (workflowInfo().workflowId !== settlementWorkflowId(input.workflowId))
-    throw notSealed(`its workflow ID is not the settlement ID of "${input.workflowId}"`);
+    throw notSealedFailure(`its workflow ID is not the settlement ID of "${input.workflowId}"`);
   let waitsFor: string | undefined;
   setHandler(waitsForQuery, () => waitsFor);
   listenForMessages((message) => {
     waitsFor = message;
   });
-  return settleLeft(input.workflowId, input);
+  return settleUnfinishedWork(input.workflowId, input);
 }

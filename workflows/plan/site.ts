@@ -7,7 +7,7 @@ import type { ActionTask } from './contract-tasks.js';
 const LAST_RESORT_MS = 30_000;
 
 /** Returns the task queue for a task's activity, and how long the activity may wait there. */
-export function routeOf(
+export function activityRoute(
   { run, site }: Pick<ActionTask, 'run' | 'site'>,
   queue: 'worker' | 'waits' | 'urgent',
 ): Pick<ActivityOptions, 'taskQueue' | 'scheduleToStartTimeout'> {

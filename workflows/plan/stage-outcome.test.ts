@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { StageStatus } from '../../api/plan/types.js';
 import { closeUndoneStage, closeUndoneWorkflow } from './rollback-outcome.js';
-import { closeStage, wasCut } from './stage-outcome.js';
+import { closeStage, wasStageInterrupted } from './stage-outcome.js';
 
 const stage = (
   ...workflows: { phase: string; reason?: string; message?: string; actions?: string[] }[]
@@ -50,9 +50,9 @@ describe('closeStage', () => {
 });
 
 it('detects whether a cancel interrupted any part of a stage, even a single action', () => {
-  expect(wasCut(stage({ phase: 'Succeeded', actions: ['HTTPStatus'] }))).toBe(false);
-  expect(wasCut(stage({ phase: 'Failed', actions: ['Cancelled'] }))).toBe(true);
-  expect(wasCut({ ...stage(), reason: 'Cancelled' })).toBe(true);
+  expect(wasStageInterrupted(stage({ phase: 'Succeeded', actions: ['HTTPStatus'] }))).toBe(false);
+  expect(wasStageInterrupted(stage({ phase: 'Failed', actions: ['Cancelled'] }))).toBe(true);
+  expect(wasStageInterrupted({ ...stage(), reason: 'Cancelled' })).toBe(true);
 });
 
 describe('a stage that is undone', () => {
@@ -69,10 +69,18 @@ describe('a stage that is undone', () => {
   });
 
   it.each([
-    [{ failed: undefined, isCut: false }, 'Succeeded', undefined],
-    [{ failed: undefined, isCut: true }, 'Failed', 'Cancelled'],
-    [{ failed: { name: 'a', phase: 'Failed', reason: 'Timeout' }, isCut: false }, 'Failed', 'UndoFailed'],
-    [{ failed: { name: 'a', phase: 'Failed', reason: 'Cancelled' }, isCut: true }, 'Failed', 'Cancelled'],
+    [{ failed: undefined, isInterrupted: false }, 'Succeeded', undefined],
+    [{ failed: undefined, isInterrupted: true }, 'Failed', 'Cancelled'],
+    [
+      { failed: { name: 'a', phase: 'Failed', reason: 'Timeout' }, isInterrupted: false },
+      'Failed',
+      'UndoFailed',
+    ],
+    [
+      { failed: { name: 'a', phase: 'Failed', reason: 'Cancelled' }, isInterrupted: true },
+      'Failed',
+      'Cancelled',
+    ],
   ] as const)('derives its phase and reason from %j', (how, phase, reason) => {
     const status = stage();
     closeUndoneStage(status, how);

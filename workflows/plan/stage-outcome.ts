@@ -1,9 +1,9 @@
 /** Derives a stage's status from the statuses of its workflows. */
-import { between } from '../../api/plan/progress.js';
+import { formatElapsed } from '../../api/plan/progress.js';
 import type { StageStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
 import { now } from '../core/outcome.js';
 import type { Cause } from '../core/outcome.js';
-import { failedItself, isMeantSkip } from './outcome.js';
+import { failedOnItsOwn, isIntentionalSkip } from './outcome.js';
 
 /** The cause for items that are skipped because the run was canceled. */
 export const RUN_CANCELLED: Cause = {
@@ -14,15 +14,15 @@ export const RUN_CANCELLED: Cause = {
 /** Sets a stage's terminal phase after all its workflows have ended. */
 export function closeStage(status: StageStatus, cancelled: boolean): void {
   const workflows = status.workflowExecutions ?? [];
-  const failed = workflows.find(failedItself);
-  const cut = workflows.find((workflow) => isCut(workflow));
+  const failed = workflows.find(failedOnItsOwn);
+  const incomplete = workflows.find((workflow) => isIncomplete(workflow));
   status.completionTime = now();
-  status.duration = between(status.startTime ?? status.completionTime, status.completionTime);
+  status.duration = formatElapsed(status.startTime ?? status.completionTime, status.completionTime);
   if (failed !== undefined) {
     status.phase = 'Failed';
     status.reason = 'WorkflowFailed';
     status.message = `workflow "${failed.workflowRef.name}" failed: ${failed.message ?? failed.reason ?? ''}`;
-  } else if (cut !== undefined && cancelled) {
+  } else if (incomplete !== undefined && cancelled) {
     status.phase = 'Failed';
     status.reason = 'Cancelled';
     status.message = 'the run was cancelled while the stage ran';
@@ -35,13 +35,14 @@ export function closeStage(status: StageStatus, cancelled: boolean): void {
   }
 }
 
-const isCut = (workflow: WorkflowExecutionStatus): boolean =>
-  workflow.reason === 'Cancelled' || (workflow.phase === 'Skipped' && !isMeantSkip(workflow.reason));
+const isIncomplete = (workflow: WorkflowExecutionStatus): boolean =>
+  workflow.reason === 'Cancelled' || (workflow.phase === 'Skipped' && !isIntentionalSkip(workflow.reason));
 
 /** Whether a cancel interrupted anything. A cancel that arrives after the last action has no effect. */
-export const wasCut = (status: StageStatus): boolean =>
+export const wasStageInterrupted = (status: StageStatus): boolean =>
   status.reason === 'Cancelled' ||
   (status.workflowExecutions ?? []).some(
     (workflow) =>
-      isCut(workflow) || (workflow.actionStatuses ?? []).some((action) => action.reason === 'Cancelled'),
+      isIncomplete(workflow) ||
+      (workflow.actionStatuses ?? []).some((action) => action.reason === 'Cancelled'),
   );

@@ -1,5 +1,5 @@
 import type { StageStatus } from '../../api/plan/types.js';
-import type { Changes } from './changes.js';
+import type { StageChanges } from './changes.js';
 import type { StageResult } from './contract.js';
 import type { RunMirror } from './run-mirror.js';
 
@@ -10,9 +10,9 @@ import type { RunMirror } from './run-mirror.js';
 const MAX_RESULT_CHARACTERS = 250_000;
 
 /** Builds a stage's result within the size limit. `mirror` is undefined if status does not show the stage. */
-export async function resultOf(
+export async function buildStageResult(
   status: StageStatus,
-  changes: Changes,
+  changes: StageChanges,
   mirror: RunMirror | undefined,
 ): Promise<Pick<StageResult, 'status' | 'told' | 'pace'>> {
   const isSmall = JSON.stringify(status).length <= MAX_RESULT_CHARACTERS;

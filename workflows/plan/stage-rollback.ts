@@ -1,14 +1,14 @@
 import { CancellationScope } from '@temporalio/workflow';
 import type { UndoStep } from '../../api/plan/snapshot/run.js';
 import type { ActionStatus, StageStatus } from '../../api/plan/types.js';
-import { viewsOfStep } from '../../api/plan/undo/shared-views.js';
+import { resolveStepViews } from '../../api/plan/undo/shared-views.js';
 import { listenForCancel } from '../core/cancel.js';
-import { createNudges } from '../core/nudges.js';
-import type { Nudges } from '../core/nudges.js';
-import { now, skip } from '../core/outcome.js';
+import { listenForRefresh } from '../core/nudges.js';
+import type { RefreshSignals } from '../core/nudges.js';
+import { now, markSkipped } from '../core/outcome.js';
 import type { Cause } from '../core/outcome.js';
-import { followChanges } from './changes.js';
-import type { Changes } from './changes.js';
+import { trackStageChanges } from './changes.js';
+import type { StageChanges } from './changes.js';
 import { rollbackWorkflowId } from './contract.js';
 import type { StageResult, StageRollbackInput } from './contract.js';
 import { listenForNotes } from './notes.js';
@@ -17,19 +17,19 @@ import { applyOutcome } from './outcome.js';
 import { closeUndoneStage, closeUndoneWorkflow } from './rollback-outcome.js';
 import { startRunMirror } from './run-mirror.js';
 import type { RunMirror } from './run-mirror.js';
-import { resultOf } from './stage-result.js';
+import { buildStageResult } from './stage-result.js';
 import { undoStep } from './undo-step.js';
-import { createVouchers } from './vouchers.js';
-import type { Vouchers } from './vouchers.js';
+import { createSealStore } from './vouchers.js';
+import type { SealStore } from './vouchers.js';
 
 interface RollbackContext {
   input: StageRollbackInput;
   /** Any cancel that reaches the rollback cancels this scope, which interrupts the current step and skips the rest. */
   steps: CancellationScope;
-  changes: Changes;
+  changes: StageChanges;
   mirror: RunMirror;
-  nudges: Nudges;
-  vouchers: Vouchers;
+  refreshes: RefreshSignals;
+  vouchers: SealStore;
   state: {
     cancelled: boolean;
     /** The completion order of the last step that ended. */
@@ -46,14 +46,14 @@ export async function drStageRollback(input: StageRollbackInput): Promise<StageR
   checkChildOrigin(run, (runId) => rollbackWorkflowId(runId, undo.index));
   const { status } = undo;
   // A rollback within a failed run is not mirrored, so the stage's status keeps showing the forward run.
-  const shown = run.operation === 'Revert';
+  const isMirrored = run.operation === 'Revert';
   const root = CancellationScope.current();
   return CancellationScope.nonCancellable(async () => {
-    const rollback = openRollback(input, shown);
-    const { steps, changes, mirror, nudges, state } = rollback;
+    const rollback = openRollback(input, isMirrored);
+    const { steps, changes, mirror, refreshes, state } = rollback;
     const cancellation = listenForCancel(root, ({ forced }) => {
       state.cancelled = true;
-      if (forced) nudges.force();
+      if (forced) refreshes.force();
       steps.cancel();
     });
     status.phase = 'Running';
@@ -63,27 +63,28 @@ export async function drStageRollback(input: StageRollbackInput): Promise<StageR
       closeUndoneWorkflow(workflow);
       changes.mark(index);
     });
-    const isCut = state.cancelled && undo.steps.some((step) => statusOf(status, step).reason === 'Cancelled');
-    closeUndoneStage(status, { failed, isCut });
+    const isInterrupted =
+      state.cancelled && undo.steps.some((step) => statusOf(status, step).reason === 'Cancelled');
+    closeUndoneStage(status, { failed, isInterrupted });
     mirror.close();
     return {
-      ...(await resultOf(status, changes, shown ? mirror : undefined)),
+      ...(await buildStageResult(status, changes, isMirrored ? mirror : undefined)),
       ...(cancellation.record !== undefined &&
         status.reason === 'Cancelled' && { cancelled: cancellation.record }),
     };
   });
 }
 
-function openRollback(input: StageRollbackInput, shown: boolean): RollbackContext {
+function openRollback(input: StageRollbackInput, isMirrored: boolean): RollbackContext {
   const { undo } = input;
-  const changes = followChanges(undo.index, undo.status);
+  const changes = trackStageChanges(undo.index, undo.status);
   const mirror = startRunMirror({
     run: input.run,
     from: undo.index,
     options: input.mirror,
-    collect: () => (shown ? { stages: [changes.take()] } : undefined),
+    collect: () => (isMirrored ? { stages: [changes.take()] } : undefined),
   });
-  const nudges = createNudges();
+  const refreshes = listenForRefresh();
   listenForNotes(undo.status, ({ workflow, action }) => {
     changes.mark(workflow, action);
     mirror.touch();
@@ -93,8 +94,8 @@ function openRollback(input: StageRollbackInput, shown: boolean): RollbackContex
     steps: new CancellationScope(),
     changes,
     mirror,
-    nudges,
-    vouchers: createVouchers(input.vouchers),
+    refreshes,
+    vouchers: createSealStore(input.vouchers),
     state: { cancelled: false, order: 0 },
   };
 }
@@ -104,15 +105,15 @@ async function undoSteps(rollback: RollbackContext): Promise<ActionStatus | unde
   const { input, steps, changes } = rollback;
   const { undo } = input;
   let failed: ActionStatus | undefined;
-  for (const told of undo.steps) {
-    const step = { ...told, outputs: viewsOfStep(undo, told) };
+  for (const planned of undo.steps) {
+    const step = { ...planned, outputs: resolveStepViews(undo, planned) };
     const action = statusOf(undo.status, step);
-    const cause = whyNot(failed, steps);
+    const cause = findSkipCause(failed, steps);
     if (cause === undefined) {
       const phase = await runStep(rollback, step, action);
       if (phase === 'Failed') failed = action;
     } else {
-      skip(action, cause);
+      markSkipped(action, cause);
       changes.mark(step.at.workflow, step.at.action);
     }
   }
@@ -120,7 +121,7 @@ async function undoSteps(rollback: RollbackContext): Promise<ActionStatus | unde
 }
 
 /** Returns the cause for skipping a step, or undefined if it should run. */
-function whyNot(failed: ActionStatus | undefined, steps: CancellationScope): Cause | undefined {
+function findSkipCause(failed: ActionStatus | undefined, steps: CancellationScope): Cause | undefined {
   if (failed !== undefined) {
     return { reason: 'UndoStopped', message: `not undone: undoing "${failed.name}" failed before it` };
   }
@@ -131,7 +132,7 @@ function whyNot(failed: ActionStatus | undefined, steps: CancellationScope): Cau
 
 /** Runs one undo step and returns its action's resulting phase. */
 async function runStep(rollback: RollbackContext, step: UndoStep, action: ActionStatus): Promise<string> {
-  const { input, steps, changes, mirror, nudges, vouchers, state } = rollback;
+  const { input, steps, changes, mirror, refreshes, vouchers, state } = rollback;
   const changed = (): void => {
     changes.mark(step.at.workflow, step.at.action);
     mirror.touch();
@@ -150,8 +151,8 @@ async function runStep(rollback: RollbackContext, step: UndoStep, action: Action
       status: action,
       changed,
       vouchers,
-      nudges,
-      say: (message, outputs) => {
+      refreshes,
+      report: (message, outputs) => {
         action.message = message;
         if (outputs !== undefined) action.outputs = outputs;
         changed();

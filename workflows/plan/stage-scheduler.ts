@@ -1,15 +1,15 @@
 import { workflowInfo } from '@temporalio/workflow';
-import { dependencies, isGraph } from '../../api/core/graph.js';
-import { between } from '../../api/plan/progress.js';
-import { addedByClusters, countActions, MAX_ACTIONS } from '../../api/plan/snapshot/parts.js';
+import { resolveDependencies, isGraph } from '../../api/core/graph.js';
+import { formatElapsed } from '../../api/plan/progress.js';
+import { countExtraClusterActions, countActions, MAX_ACTIONS } from '../../api/plan/snapshot/parts.js';
 import type { StageInput } from '../../api/plan/snapshot/run.js';
-import { stageViewsOf } from '../../api/plan/snapshot/views.js';
+import { buildStageViews } from '../../api/plan/snapshot/views.js';
 import type { StageStatus } from '../../api/plan/types.js';
-import { runInTurn } from '../core/lanes.js';
+import { runWhenReady } from '../core/lanes.js';
 import { now } from '../core/outcome.js';
 import { stageWorkflowId, WORKFLOW_TYPES } from './contract.js';
 import type { RunInput } from './contract.js';
-import { heldByNeeds } from './outcome.js';
+import { checkDependencies } from './outcome.js';
 import type { RunContext } from './run-context.js';
 
 /** Runs stages in list order, or as a graph if any has a dependency, until each has ended or been skipped. */
@@ -17,18 +17,18 @@ export function runStages(context: RunContext): Promise<void> {
   const { input, stages, forward } = context;
   const graph = isGraph(input.stages);
   const needs = graph
-    ? dependencies(input.stages)
+    ? resolveDependencies(input.stages)
     : input.stages.map((_, index) => (index === 0 ? [] : [index - 1]));
-  return runInTurn({
+  return runWhenReady({
     items: stages,
     limit: graph ? input.maxConcurrentStages : 1,
-    judge: () => (index) => {
+    createDecider: () => (index) => {
       if (forward.consideredCancelled) {
         return { reason: 'Cancelled', message: 'the run was cancelled before the stage' };
       }
       if (stopsPlan(input, stages))
         return { reason: 'PlanStopped', message: 'the plan stopped at a failed stage' };
-      return heldByNeeds(needs[index] ?? [], stages, { graph, what: 'stage' }) ?? 'start';
+      return checkDependencies(needs[index] ?? [], stages, { graph, what: 'stage' }) ?? 'start';
     },
     start: (index) => runStage(context, index),
     skip: context.skip,
@@ -50,10 +50,10 @@ async function runStage(context: RunContext, index: number): Promise<void> {
       input: {
         run: input.run,
         stage,
-        ...stageViewsOf(stage, stages),
+        ...buildStageViews(stage, stages),
         pauseOnFailure: input.onFailure === 'Pause',
         ...(hasClusters(stage) && {
-          clustersLeft: MAX_ACTIONS - countActions(input.stages) - addedByClusters(stages),
+          clustersLeft: MAX_ACTIONS - countActions(input.stages) - countExtraClusterActions(stages),
         }),
         mirror: context.mirrorOptions(),
         bounds: input.bounds,
@@ -68,7 +68,7 @@ async function runStage(context: RunContext, index: number): Promise<void> {
       reason: context.isCancelled() ? 'Cancelled' : 'StageTerminated',
       message: outcome.interrupted,
       completionTime,
-      duration: between(startTime, completionTime),
+      duration: formatElapsed(startTime, completionTime),
     };
     context.settle(index, ended, 'interrupted', outcome.settled);
     return;

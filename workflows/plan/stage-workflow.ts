@@ -1,16 +1,16 @@
 import type { CancellationScope } from '@temporalio/workflow';
-import { addedByClusters } from '../../api/plan/snapshot/parts.js';
+import { countExtraClusterActions } from '../../api/plan/snapshot/parts.js';
 import type { StageStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
-import type { Nudges } from '../core/nudges.js';
+import type { RefreshSignals } from '../core/nudges.js';
 import type { Cause } from '../core/outcome.js';
 import type { Approvals } from './approvals.js';
-import type { Changes } from './changes.js';
+import type { StageChanges } from './changes.js';
 import type { StageRunInput } from './contract.js';
 import { closeWorkflow, skipWorkflow } from './outcome.js';
 import type { Pauses } from './pause.js';
 import type { RunMirror } from './run-mirror.js';
 import { RUN_CANCELLED } from './stage-outcome.js';
-import type { Vouchers } from './vouchers.js';
+import type { SealStore } from './vouchers.js';
 import { runActions } from './workflow-runner.js';
 
 const SIBLING_FAILED: Cause = {
@@ -24,12 +24,12 @@ export interface StageContext {
   status: StageStatus;
   /** The scope for all work that a cancel interrupts. */
   forward: CancellationScope;
-  changes: Changes;
+  changes: StageChanges;
   mirror: RunMirror;
   pauses: Pauses;
   approvals: Approvals;
-  nudges: Nudges;
-  vouchers: Vouchers;
+  refreshes: RefreshSignals;
+  vouchers: SealStore;
   state: {
     cancelled: boolean;
     /** A workflow has failed, so the stage starts no more workflows. */
@@ -65,9 +65,10 @@ export async function runWorkflow(stage: StageContext, index: number): Promise<v
         status: workflow,
         bounds: input.bounds,
         approvals: stage.approvals,
-        nudges: stage.nudges,
+        refreshes: stage.refreshes,
         vouchers: stage.vouchers,
-        clustersLeft: () => (input.clustersLeft ?? Number.POSITIVE_INFINITY) - addedByClusters([status]),
+        clustersLeft: () =>
+          (input.clustersLeft ?? Number.POSITIVE_INFINITY) - countExtraClusterActions([status]),
         changed: (action) => {
           changes.mark(index, action);
           mirror.touch();

@@ -2,11 +2,11 @@ import { CancellationScope } from '@temporalio/workflow';
 import { pendingStage } from '../../api/plan/progress.js';
 import { listenForCancel } from '../core/cancel.js';
 import type { Cancellation } from '../core/cancel.js';
-import { inLanes } from '../core/lanes.js';
-import { createNudges } from '../core/nudges.js';
-import { now, skip } from '../core/outcome.js';
+import { forEachConcurrently } from '../core/lanes.js';
+import { listenForRefresh } from '../core/nudges.js';
+import { now, markSkipped } from '../core/outcome.js';
 import { createApprovals } from './approvals.js';
-import { followChanges } from './changes.js';
+import { trackStageChanges } from './changes.js';
 import { stageWorkflowId } from './contract.js';
 import type { StageResult, StageRunInput } from './contract.js';
 import { listenForNotes } from './notes.js';
@@ -15,11 +15,11 @@ import { skipWorkflow } from './outcome.js';
 import { createPauses } from './pause.js';
 import { startRunMirror } from './run-mirror.js';
 import { checkCondition } from './stage-condition.js';
-import { closeStage, wasCut } from './stage-outcome.js';
-import { resultOf } from './stage-result.js';
+import { closeStage, wasStageInterrupted } from './stage-outcome.js';
+import { buildStageResult } from './stage-result.js';
 import { runWorkflow } from './stage-workflow.js';
 import type { StageContext } from './stage-workflow.js';
-import { createVouchers } from './vouchers.js';
+import { createSealStore } from './vouchers.js';
 
 /**
  * Runs one stage: it runs the workflows sequentially or in parallel, applies the failure policy and mirrors the stage's
@@ -34,11 +34,12 @@ export async function drStage(input: StageRunInput): Promise<StageResult> {
     const { status, changes, mirror, vouchers } = stage;
     await runStage(stage);
     mirror.close();
-    const vouched = input.run.rollsBack === true ? vouchers.all() : undefined;
+    const seals = input.run.rollsBack === true ? vouchers.all() : undefined;
     return {
-      ...(await resultOf(status, changes, mirror)),
-      ...(vouched !== undefined && { vouchers: vouched }),
-      ...(cancellation.record !== undefined && wasCut(status) && { cancelled: cancellation.record }),
+      ...(await buildStageResult(status, changes, mirror)),
+      ...(seals !== undefined && { vouchers: seals }),
+      ...(cancellation.record !== undefined &&
+        wasStageInterrupted(status) && { cancelled: cancellation.record }),
     };
   });
 }
@@ -50,7 +51,7 @@ export async function drStage(input: StageRunInput): Promise<StageResult> {
 function openStage(input: StageRunInput): StageContext {
   const { stage, run, bounds } = input;
   const status = pendingStage(stage);
-  const changes = followChanges(stage.index, status);
+  const changes = trackStageChanges(stage.index, status);
   const forward = new CancellationScope();
   const mirror = startRunMirror({
     run,
@@ -63,7 +64,7 @@ function openStage(input: StageRunInput): StageContext {
   });
   const pauses = createPauses({ stage: stage.name, bounds, scope: forward, touch: mirror.touch });
   const approvals = createApprovals({ run, stage: stage.index });
-  const nudges = createNudges();
+  const refreshes = listenForRefresh();
   listenForNotes(status, ({ workflow, action }) => {
     changes.mark(workflow, action);
     mirror.touch();
@@ -76,20 +77,20 @@ function openStage(input: StageRunInput): StageContext {
     mirror,
     pauses,
     approvals,
-    nudges,
-    vouchers: createVouchers(),
+    refreshes,
+    vouchers: createSealStore(),
     state: { cancelled: false, stopping: false, order: 0 },
   };
 }
 
 /** A cancel interrupts only forward work. The stage still returns its result. */
 const listenForStageCancel = (
-  { forward, nudges, state }: StageContext,
+  { forward, refreshes, state }: StageContext,
   root: CancellationScope,
 ): Cancellation =>
   listenForCancel(root, ({ forced }) => {
     state.cancelled = true;
-    if (forced) nudges.force();
+    if (forced) refreshes.force();
     forward.cancel();
   });
 
@@ -103,7 +104,7 @@ async function runStage(context: StageContext): Promise<void> {
   mirror.touch();
   const condition = await checkCondition(input, forward);
   if (condition === 'run') {
-    await inLanes(
+    await forEachConcurrently(
       workflows.map((_, index) => index),
       stage.parallel ? (stage.maxConcurrency ?? workflows.length) : 1,
       (index) => runWorkflow(context, index),
@@ -115,6 +116,6 @@ async function runStage(context: StageContext): Promise<void> {
     skipWorkflow(workflow, condition.cause);
     workflow.actionStatuses?.forEach((_, action) => changes.mark(index, action));
   });
-  skip(status, condition.cause);
+  markSkipped(status, condition.cause);
   if (condition.failed) status.phase = 'Failed';
 }

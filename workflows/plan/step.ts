@@ -2,9 +2,9 @@ import { ActivityFailure, CancellationScope, CancelledFailure, sleep } from '@te
 import { formatDuration } from '../../api/core/duration.js';
 import type { StepInput } from '../../api/plan/actions/step-input.js';
 import { positionOf } from '../../api/plan/undo/undo.js';
-import { innermost } from '../core/failure.js';
-import type { ActionOutcome, Decision } from './contract-tasks.js';
-import { carryOutNested } from './nested-plan.js';
+import { rootCauseMessage } from '../core/failure.js';
+import type { ActionOutcome, StepDecision } from './contract-tasks.js';
+import { runNestedStep } from './nested-plan.js';
 import { helperActivities } from './options.js';
 import type { SeriesSetup } from './series.js';
 
@@ -12,35 +12,35 @@ import type { SeriesSetup } from './series.js';
  * Runs an action that waits in the workflow itself (docs/dev/contracts/plans.md#other-types). It holds no worker slot,
  * so it can take days. It always returns an outcome, and a cancel ends it immediately.
  */
-export async function carryOutStep(series: SeriesSetup, step: StepInput): Promise<ActionOutcome> {
-  if (step.kind === 'plan' || step.kind === 'terraform') return carryOutNested(series, step);
+export async function runWorkflowStep(series: SeriesSetup, step: StepInput): Promise<ActionOutcome> {
+  if (step.kind === 'plan' || step.kind === 'terraform') return runNestedStep(series, step);
   const { input, task } = series;
   const shielded = <T>(fn: () => Promise<T>): Promise<T> =>
     input.interruptible ? fn() : CancellationScope.nonCancellable(fn);
-  const none = { round: task.round, retryCount: 0 };
+  const counts = { round: task.round, retryCount: 0 };
   try {
-    const decision = await decide(series, step);
+    const decision = await resolveStep(series, step);
     switch (decision.kind) {
       case 'skipped':
-        return { phase: 'Skipped', reason: decision.reason, message: decision.message, ...none };
+        return { phase: 'Skipped', reason: decision.reason, message: decision.message, ...counts };
       case 'failed':
         return {
           phase: 'Failed',
           reason: decision.reason,
           message: decision.message,
           effect: 'None',
-          ...none,
+          ...counts,
         };
       case 'approval': {
         if (series.approvals === undefined) throw new Error('an approval outside a stage');
-        const outcome = await series.approvals.wait(positionOf(task.at), decision, series.say);
-        return { ...outcome, ...none };
+        const outcome = await series.approvals.wait(positionOf(task.at), decision, series.report);
+        return { ...outcome, ...counts };
       }
       case 'timer': {
         const { ms } = decision;
-        series.say?.(`waiting until ${new Date(Date.now() + ms).toISOString()}`);
+        series.report?.(`waiting until ${new Date(Date.now() + ms).toISOString()}`);
         await shielded(() => sleep(ms));
-        return { phase: 'Succeeded', message: `waited ${formatDuration(ms)}`, ...none };
+        return { phase: 'Succeeded', message: `waited ${formatDuration(ms)}`, ...counts };
       }
     }
   } catch (error) {
@@ -50,21 +50,21 @@ export async function carryOutStep(series: SeriesSetup, step: StepInput): Promis
         reason: 'Cancelled',
         message: 'cancelled while waiting',
         effect: 'None',
-        ...none,
+        ...counts,
       };
     }
     if (!(error instanceof ActivityFailure)) throw error;
     return {
       phase: 'Failed',
       reason: 'NotDecided',
-      message: `cannot determine what to wait for: ${innermost(error)}`,
+      message: `cannot determine what to wait for: ${rootCauseMessage(error)}`,
       effect: 'None',
-      ...none,
+      ...counts,
     };
   }
 }
 
-function decide({ task, bounds }: SeriesSetup, step: StepInput): Promise<Decision> | Decision {
+function resolveStep({ task, bounds }: SeriesSetup, step: StepInput): Promise<StepDecision> | StepDecision {
   if (step.kind === 'timer' && step.ms !== undefined) return { kind: 'timer', ms: step.ms };
   return helperActivities(`decide: ${task.name}`, { task: { run: task.run }, bounds }).decide(task);
 }

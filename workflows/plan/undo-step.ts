@@ -1,30 +1,30 @@
 import { isDefaultRetry } from '../../api/plan/actions/default-retry.js';
 import type { ActionAddress, UndoStep } from '../../api/plan/snapshot/run.js';
 import type { ActionStatus } from '../../api/plan/types.js';
-import { executeAction, taskPart } from './action.js';
+import { executeAction, actionTaskFields } from './action.js';
 import { runClusterBatch } from './cluster-batch.js';
 import { undoInClusters } from './cluster-undo.js';
 import type { StageRollbackInput } from './contract.js';
 import type { ActionOutcome, ActionTask, TaskSeals } from './contract-tasks.js';
 import type { SeriesSetup } from './series.js';
-import { createVouchers } from './vouchers.js';
-import type { Vouchers } from './vouchers.js';
+import { createSealStore } from './vouchers.js';
+import type { SealStore } from './vouchers.js';
 
 /** How an undo step reports progress and receives refresh signals. */
-export interface ShownStep extends Pick<SeriesSetup, 'nudges' | 'say'> {
+export interface UndoStepContext extends Pick<SeriesSetup, 'refreshes' | 'report'> {
   status: ActionStatus;
   changed: () => void;
-  vouchers: Vouchers;
+  vouchers: SealStore;
 }
 
 /** Undoes one action with its custom rollback or the automatic inverse, or runs a rollback hook. */
 export function undoStep(
   input: StageRollbackInput,
   step: UndoStep,
-  shown: ShownStep,
+  context: UndoStepContext,
 ): Promise<ActionOutcome> {
-  if (step.hook === true) return runHook(input, step, shown);
-  const { status, changed, vouchers, ...hooks } = shown;
+  if (step.hook === true) return runHook(input, step, context);
+  const { status, changed, vouchers, ...hooks } = context;
   // A custom rollback has its own timeouts and retries.
   const { rollback } = step.input;
   const rule =
@@ -40,7 +40,7 @@ export function undoStep(
         };
   const { bounds } = input;
   const { forward } = step;
-  const sealsOf = (at: ActionAddress): TaskSeals => sealsOfStep(step, vouchers, at);
+  const sealsOf = (at: ActionAddress): TaskSeals => collectStepSeals(step, vouchers, at);
   const task: ActionTask = {
     run: input.run,
     at: step.at,
@@ -69,7 +69,7 @@ export function undoStep(
  * In a revert, the bridge seals each step. In a rollback within a run, the seals come from the workers that produced
  * the effects.
  */
-function sealsOfStep(step: UndoStep, vouchers: Vouchers, at: ActionAddress): TaskSeals {
+function collectStepSeals(step: UndoStep, vouchers: SealStore, at: ActionAddress): TaskSeals {
   const { bodySeal } = step.input;
   const seal = at.cluster === undefined ? step.seal : step.partSeals?.[at.cluster];
   return {
@@ -83,11 +83,11 @@ function sealsOfStep(step: UndoStep, vouchers: Vouchers, at: ActionAddress): Tas
 async function runHook(
   input: StageRollbackInput,
   step: UndoStep,
-  { status, changed, vouchers: _, ...hooks }: ShownStep,
+  { status, changed, vouchers: _, ...hooks }: UndoStepContext,
 ): Promise<ActionOutcome> {
   const { input: action, at, outputs, phases, packedPhases } = step;
   const { bounds } = input;
-  const part = taskPart(action);
+  const part = actionTaskFields(action);
   const task: ActionTask = {
     // For a sealed run, activities infer mode Rollback from the calling workflow's ID.
     run: input.run.seal === undefined ? { ...input.run, mode: 'Rollback' } : input.run,
@@ -107,7 +107,7 @@ async function runHook(
   await runClusterBatch({
     actions: [{ input: action, status, task, changed, ended: (how) => (outcome = how) }],
     bounds,
-    vouchers: createVouchers(),
+    vouchers: createSealStore(),
     clustersLeft: () => Number.POSITIVE_INFINITY,
     failFast: true,
     interruption: () => ({ reason: 'Cancelled', message: 'the run was cancelled before it began' }),

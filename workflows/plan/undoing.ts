@@ -3,12 +3,17 @@ import type { CancellationScope } from '@temporalio/workflow';
 import { isTerminalItem } from '../../api/core/phase.js';
 import type { UndoStageInput } from '../../api/plan/snapshot/run.js';
 import type { StageStatus } from '../../api/plan/types.js';
-import { leftOf, planUndo, positionOf, undoneOf } from '../../api/plan/undo/undo.js';
+import {
+  listUnrevertedPositions,
+  planUndo,
+  positionOf,
+  listUndonePositions,
+} from '../../api/plan/undo/undo.js';
 import { now } from '../core/outcome.js';
 import type { Cause } from '../core/outcome.js';
 import { rollbackWorkflowId, WORKFLOW_TYPES } from './contract.js';
-import type { Settled } from './contract-updates.js';
-import type { RunContext, Verdict } from './run-context.js';
+import type { SettledAction } from './contract-updates.js';
+import type { RunContext, RunConclusion } from './run-context.js';
 
 /** Undoes stages one at a time, and stops at the first that fails. */
 async function undoStages(
@@ -19,7 +24,7 @@ async function undoStages(
     undo: UndoStageInput,
     status: StageStatus,
     detail?: 'interrupted' | 'told',
-    settled?: Settled[],
+    settled?: SettledAction[],
   ) => void,
 ): Promise<{ failed?: StageStatus; left: readonly UndoStageInput[] }> {
   const { run, bounds } = context.input;
@@ -59,7 +64,7 @@ async function undoStages(
 }
 
 /** Runs a Revert, which undoes its target execution (docs/dev/contracts/plans.md#revert). */
-export async function revert(context: RunContext): Promise<Verdict> {
+export async function revert(context: RunContext): Promise<RunConclusion> {
   const { input, stages } = context;
   const { failed, left } = await undoStages(
     context,
@@ -100,7 +105,7 @@ export async function revert(context: RunContext): Promise<Verdict> {
 }
 
 /** Rolls back a failed run (`onFailure: Rollback`). Only a forced cancel stops it. */
-export async function rollBack(context: RunContext): Promise<Pick<Verdict, 'rolledBack' | 'undone'>> {
+export async function rollBack(context: RunContext): Promise<Pick<RunConclusion, 'rolledBack' | 'undone'>> {
   context.announce('rolling back');
   const plan = planUndo({ stages: context.input.stages, statuses: context.stages, undone: [] });
   // A terminated stage's effects are recorded in its own history and in status, not here, so only a Revert can undo
@@ -112,9 +117,11 @@ export async function rollBack(context: RunContext): Promise<Pick<Verdict, 'roll
   );
   context.announce(undefined);
   const missing = [
-    ...plan.flatMap((undo) => (undo.steps.length === 0 ? leftOf(undo.index, undo.status) : [])),
+    ...plan.flatMap((undo) =>
+      undo.steps.length === 0 ? listUnrevertedPositions(undo.index, undo.status) : [],
+    ),
     ...left.flatMap((undo) => undo.steps.map((step) => positionOf(step.at))),
-    ...ended.flatMap(({ index, status }) => leftOf(index, status)),
+    ...ended.flatMap(({ index, status }) => listUnrevertedPositions(index, status)),
     ...unknown.map((stage) => `stage "${stage.name}" (terminated externally; revert this execution)`),
   ];
   const unconfirmed = ended.flatMap(({ status }) =>
@@ -124,7 +131,7 @@ export async function rollBack(context: RunContext): Promise<Pick<Verdict, 'roll
   );
   const list = `not undone: ${missing.join(', ')}`;
   return {
-    undone: ended.flatMap(({ index, status }) => undoneOf(index, status)),
+    undone: ended.flatMap(({ index, status }) => listUndonePositions(index, status)),
     rolledBack: {
       complete: failed === undefined && missing.length === 0,
       message:

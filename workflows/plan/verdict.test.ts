@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { StageStatus } from '../../api/plan/types.js';
-import { judge } from './verdict.js';
+import { concludeRun } from './verdict.js';
 
 const always = (): boolean => true;
 
@@ -21,11 +21,13 @@ function stage(
 
 describe('concludeRun', () => {
   it('counts the stages of a run that succeeded', () => {
-    expect(judge([stage('Succeeded')], false, always)).toMatchObject({
+    expect(concludeRun([stage('Succeeded')], false, always)).toMatchObject({
       phase: 'Succeeded',
       message: '1 stage completed',
     });
-    expect(judge([stage('Succeeded'), stage('Succeeded')], false, always).message).toBe('2 stages completed');
+    expect(concludeRun([stage('Succeeded'), stage('Succeeded')], false, always).message).toBe(
+      '2 stages completed',
+    );
   });
 
   it('names the stage that stopped the plan rather than one that was allowed to fail', () => {
@@ -33,31 +35,34 @@ describe('concludeRun', () => {
       stage('Failed', [{ phase: 'Failed' }], { name: 'allowed', message: 'm0' }),
       stage('Failed', [{ phase: 'Failed' }], { name: 'stopping', message: 'm1' }),
     ];
-    expect(judge(stages, false, (index) => index === 1).message).toBe('stage "stopping" failed: m1');
-    expect(judge(stages, false, () => false).message).toBe('stage "allowed" failed: m0');
+    expect(concludeRun(stages, false, (index) => index === 1).message).toBe('stage "stopping" failed: m1');
+    expect(concludeRun(stages, false, () => false).message).toBe('stage "allowed" failed: m0');
   });
 
   it('is cancelled only if the cancel interrupted something', () => {
-    expect(judge([stage('Succeeded')], true, always).phase).toBe('Succeeded');
-    const cuts = [
+    expect(concludeRun([stage('Succeeded')], true, always).phase).toBe('Succeeded');
+    const interruptedStages = [
       stage('Skipped', [], { reason: 'Cancelled' }),
       stage('Failed', [{ phase: 'Failed', reason: 'Cancelled' }]),
     ];
-    for (const cut of cuts) expect(judge([cut], true, always).phase).toBe('Cancelled');
-    const [skipped] = cuts;
-    expect(judge([stage('Succeeded'), skipped ?? stage('Failed')], false, always).phase).toBe('Succeeded');
+    for (const interrupted of interruptedStages)
+      expect(concludeRun([interrupted], true, always).phase).toBe('Cancelled');
+    const [skipped] = interruptedStages;
+    expect(concludeRun([stage('Succeeded'), skipped ?? stage('Failed')], false, always).phase).toBe(
+      'Succeeded',
+    );
   });
 
   it('fails if nothing was executed, unless the skips were intentional', () => {
     const idle = stage('Skipped', [{ phase: 'Skipped', reason: 'DependencyFailed' }]);
-    expect(judge([idle], false, always)).toMatchObject({ phase: 'Failed', reason: 'NothingExecuted' });
-    expect(judge([], false, always).reason).toBe('NothingExecuted');
+    expect(concludeRun([idle], false, always)).toMatchObject({ phase: 'Failed', reason: 'NothingExecuted' });
+    expect(concludeRun([], false, always).reason).toBe('NothingExecuted');
     for (const reason of ['WhenFalse', 'SkippedByUser', 'NotDelivered', 'OtherMode', 'NoDelete']) {
-      expect(judge([stage('Skipped', [{ phase: 'Skipped', reason }])], false, always).phase).toBe(
+      expect(concludeRun([stage('Skipped', [{ phase: 'Skipped', reason }])], false, always).phase).toBe(
         'Succeeded',
       );
     }
-    const whole = stage('Skipped', [{ phase: 'Skipped', reason: 'Unknown' }], { reason: 'WhenFalse' });
-    expect(judge([whole], false, always).phase).toBe('Succeeded');
+    const skippedStage = stage('Skipped', [{ phase: 'Skipped', reason: 'Unknown' }], { reason: 'WhenFalse' });
+    expect(concludeRun([skippedStage], false, always).phase).toBe('Succeeded');
   });
 });

@@ -1,18 +1,18 @@
 import type { StageStatus } from '../../api/plan/types.js';
-import { isMeantSkip } from './outcome.js';
-import type { Verdict } from './run-context.js';
+import { isIntentionalSkip } from './outcome.js';
+import type { RunConclusion } from './run-context.js';
 
 /**
  * Determines a run's terminal phase after all its stages have ended (S4.8, S4.11, S5.22).
  *
  * @param stops whether a failure of the given stage stops the plan
  */
-export function judge(
+export function concludeRun(
   stages: readonly StageStatus[],
   cancelRequested: boolean,
   stops: (index: number) => boolean,
-): Verdict {
-  if (cancelRequested && stages.some(isCut)) {
+): RunConclusion {
+  if (cancelRequested && stages.some(wasCancelled)) {
     return {
       phase: 'Cancelled',
       reason: 'Cancelled',
@@ -33,8 +33,8 @@ export function judge(
   const actions = stages.flatMap((stage) =>
     (stage.workflowExecutions ?? []).flatMap((workflow) => workflow.actionStatuses ?? []),
   );
-  const meant = [...stages, ...actions].some((item) => isMeantSkip(item.reason));
-  if (!meant && !actions.some((action) => action.phase === 'Succeeded')) {
+  const hasIntentionalSkip = [...stages, ...actions].some((item) => isIntentionalSkip(item.reason));
+  if (!hasIntentionalSkip && !actions.some((action) => action.phase === 'Succeeded')) {
     return {
       phase: 'Failed',
       reason: 'NothingExecuted',
@@ -49,7 +49,7 @@ export function judge(
 }
 
 /** Whether a cancel interrupted the stage. A cancel that arrives after the last action has no effect. */
-const isCut = (stage: StageStatus): boolean =>
+const wasCancelled = (stage: StageStatus): boolean =>
   stage.reason === 'Cancelled' ||
   (stage.workflowExecutions ?? []).some(
     (workflow) =>

@@ -1,21 +1,21 @@
 import { CancellationScope } from '@temporalio/workflow';
 import { isTerminalItem } from '../../api/core/phase.js';
-import { rankOf, waitsOf } from '../../api/plan/order/hooks.js';
+import { hookRankOf, resolveActionDependencies } from '../../api/plan/order/hooks.js';
 import { progressOf } from '../../api/plan/progress.js';
 import type { ActionInput, WorkflowInput } from '../../api/plan/snapshot/run.js';
-import { readsAny, viewsOf } from '../../api/plan/snapshot/views.js';
+import { readsAnyAction, buildForwardViews } from '../../api/plan/snapshot/views.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
-import { runInTurn } from '../core/lanes.js';
-import type { Nudges } from '../core/nudges.js';
-import { now, skip } from '../core/outcome.js';
+import { runWhenReady } from '../core/lanes.js';
+import type { RefreshSignals } from '../core/nudges.js';
+import { now, markSkipped } from '../core/outcome.js';
 import type { Cause } from '../core/outcome.js';
-import { executeAction, taskPart } from './action.js';
+import { executeAction, actionTaskFields } from './action.js';
 import type { Approvals } from './approvals.js';
 import { runClusterBatch } from './cluster-batch.js';
 import type { RunBounds, RunIdentity } from './contract.js';
 import type { ActionOutcome, ActionTask } from './contract-tasks.js';
-import { applyOutcome, failedItself, heldByNeeds, isMeantSkip } from './outcome.js';
-import type { Vouchers } from './vouchers.js';
+import { applyOutcome, failedOnItsOwn, checkDependencies, isIntentionalSkip } from './outcome.js';
+import type { SealStore } from './vouchers.js';
 
 /** The context for running one of a stage's workflows. */
 export interface WorkflowRunner {
@@ -29,8 +29,8 @@ export interface WorkflowRunner {
   /** Marks the workflow as changed, and optionally one of its actions. */
   changed: (action?: number) => void;
   approvals: Approvals;
-  nudges: Nudges;
-  vouchers: Vouchers;
+  refreshes: RefreshSignals;
+  vouchers: SealStore;
   /** How many more actions the run can gain from clusters that are not resolved yet. */
   clustersLeft: () => number;
   /** Allocates the next number in the stage's completion order. */
@@ -56,8 +56,8 @@ const MAX_PARALLEL_ACTIONS = 200;
 export function runActions(runner: WorkflowRunner): Promise<void> {
   const { input, status } = runner;
   const statuses = (status.actionStatuses ??= []);
-  const { graph, needs } = waitsOf(input.actions);
-  const ranks = input.actions.map(rankOf);
+  const { graph, needs } = resolveActionDependencies(input.actions);
+  const ranks = input.actions.map(hookRankOf);
   const scope = new CancellationScope();
   const outer = CancellationScope.current();
   let failedFast = false;
@@ -66,40 +66,42 @@ export function runActions(runner: WorkflowRunner): Promise<void> {
   status.startTime ??= now();
   runner.changed();
 
-  const pass = (index: number, cause: Cause): void => {
+  const skipAction = (index: number, cause: Cause): void => {
     const own = statuses[index];
-    if (own !== undefined) skip(own, cause);
+    if (own !== undefined) markSkipped(own, cause);
     runner.changed(index);
   };
-  for (const [index, { skip: meant }] of input.actions.entries()) {
-    if (meant !== undefined && statuses[index]?.phase === 'Pending') pass(index, meant);
+  for (const [index, { skip: plannedSkip }] of input.actions.entries()) {
+    if (plannedSkip !== undefined && statuses[index]?.phase === 'Pending') skipAction(index, plannedSkip);
   }
 
   /** Returns the reason why a running action was interrupted. */
   const interruption = (): Cause => (outer.consideredCancelled ? runner.stopCause() : FAIL_FAST);
 
-  return runInTurn({
+  return runWhenReady({
     items: statuses,
     limit: MAX_PARALLEL_ACTIONS,
-    judge: () => {
+    createDecider: () => {
       /** The rank of the group (hooks or regular actions) that may run now. */
-      const turn = Math.min(...ranks.filter((_, index) => !isTerminalItem(statuses[index]?.phase ?? '')));
+      const currentRank = Math.min(
+        ...ranks.filter((_, index) => !isTerminalItem(statuses[index]?.phase ?? '')),
+      );
       return (index) => {
         if (outer.consideredCancelled) return runner.stopCause();
         if (failedFast) return FAIL_FAST;
-        const held = heldByNeeds(needs[index] ?? [], statuses, { graph, what: 'action' });
-        return held ?? ((ranks[index] ?? 1) > turn ? 'wait' : 'start');
+        const blocked = checkDependencies(needs[index] ?? [], statuses, { graph, what: 'action' });
+        return blocked ?? ((ranks[index] ?? 1) > currentRank ? 'wait' : 'start');
       };
     },
     start: (index) => {
-      const batch = batchFrom(runner, index, graph);
+      const batch = collectBatch(runner, index, graph);
       return scope.run(() =>
         batch.length === 0 ? runAction(runner, index, interruption) : runBatch(runner, batch, interruption),
       );
     },
-    skip: pass,
+    skip: skipAction,
     ended: () => {
-      if (failedFast || input.failurePolicy !== 'FailFast' || !statuses.some(failedItself)) return;
+      if (failedFast || input.failurePolicy !== 'FailFast' || !statuses.some(failedOnItsOwn)) return;
       failedFast = true;
       scope.cancel();
     },
@@ -110,17 +112,17 @@ export function runActions(runner: WorkflowRunner): Promise<void> {
  * Returns the per-cluster actions that run as one batch: this one and the following ones, in list order, that read
  * nothing from the batch. It is empty if this is not a per-cluster action.
  */
-function batchFrom({ input, status }: WorkflowRunner, index: number, graph: boolean): number[] {
+function collectBatch({ input, status }: WorkflowRunner, index: number, graph: boolean): number[] {
   const batch: number[] = [];
   const names = new Set<string>();
   for (let next = index; next < input.actions.length; next += 1) {
     const action = input.actions[next];
     const own = status.actionStatuses?.[next];
-    if (own?.phase === 'Skipped' && isMeantSkip(own.reason)) continue;
+    if (own?.phase === 'Skipped' && isIntentionalSkip(own.reason)) continue;
     if (action?.perCluster === undefined || own?.phase !== 'Pending') break;
     // A batch never mixes hooks with other actions, because each group waits for all clusters of the previous group.
-    if (rankOf(action) !== rankOf(input.actions[index] ?? action)) break;
-    if (readsAny(action, names)) break;
+    if (hookRankOf(action) !== hookRankOf(input.actions[index] ?? action)) break;
+    if (readsAnyAction(action, names)) break;
     batch.push(next);
     names.add(action.name);
     if (graph) break;
@@ -140,37 +142,37 @@ async function runBatch(
     failFast: runner.input.failurePolicy === 'FailFast',
     interruption,
     actions: batch.map((index) => {
-      const { action, own, task } = begin(runner, index);
+      const { action, own, task } = beginAction(runner, index);
       return {
         input: action,
         status: own,
         task,
         changed: () => runner.changed(index),
-        ended: (outcome) => finish(runner, index, outcome, interruption),
+        ended: (outcome) => finishAction(runner, index, outcome, interruption),
       };
     }),
   });
 }
 
 async function runAction(runner: WorkflowRunner, index: number, interruption: () => Cause): Promise<void> {
-  const { action, own, task } = begin(runner, index);
+  const { action, own, task } = beginAction(runner, index);
   const outcome = await executeAction({
     input: action,
     task,
     bounds: runner.bounds,
     approvals: runner.approvals,
-    nudges: runner.nudges,
-    say: (message, outputs) => {
+    refreshes: runner.refreshes,
+    report: (message, outputs) => {
       own.message = message;
       if (outputs !== undefined) own.outputs = outputs;
       runner.changed(index);
     },
   });
-  runner.vouchers.ended(task.at, outcome);
-  finish(runner, index, outcome, interruption);
+  runner.vouchers.addEffectSeal(task.at, outcome);
+  finishAction(runner, index, outcome, interruption);
 }
 
-function begin(
+function beginAction(
   runner: WorkflowRunner,
   index: number,
 ): { action: ActionInput; own: ActionStatus; task: ActionTask } {
@@ -183,10 +185,10 @@ function begin(
   delete own.completionTime;
   status.currentAction = action.name;
   runner.changed(index);
-  return { action, own, task: taskOf(runner, index, action, own) };
+  return { action, own, task: buildTask(runner, index, action, own) };
 }
 
-function finish(
+function finishAction(
   runner: WorkflowRunner,
   index: number,
   outcome: ActionOutcome,
@@ -203,15 +205,20 @@ function finish(
   runner.changed(index);
 }
 
-function taskOf(runner: WorkflowRunner, index: number, action: ActionInput, own: ActionStatus): ActionTask {
+function buildTask(
+  runner: WorkflowRunner,
+  index: number,
+  action: ActionInput,
+  own: ActionStatus,
+): ActionTask {
   return {
     run: runner.run,
     at: { stage: runner.stage, workflow: runner.index, action: index },
     direction: 'forward',
     // A manual retry follows a definite failure, so it starts a new round (S3.8).
     round: own.round === undefined ? 0 : own.round + 1,
-    ...taskPart(action),
-    ...viewsOf(action, runner.status.actionStatuses ?? [], index),
+    ...actionTaskFields(action),
+    ...buildForwardViews(action, runner.status.actionStatuses ?? [], index),
     lean: true,
   };
 }

@@ -25,7 +25,7 @@ export const STATE_QUERY = 'state';
 export const ARCHIVED = 'Failed';
 
 /** Timeout for a read-only call, in milliseconds. */
-export const LOOK_MS = 30_000;
+export const READ_TIMEOUT_MS = 30_000;
 
 /** The task queue for an operator's workflows and tasks. */
 export const operatorQueue = (cluster: string, operator: string): string =>
@@ -40,7 +40,7 @@ export const flowIdPrefix = (cluster: string, kind: { plural: string; group: str
   `fl/${cluster}/${kind.plural}.${kind.group}/`;
 
 /** A stable CamelCase reason and a human-readable message. */
-export interface Notice {
+export interface FlowNotice {
   reason: string;
   message: string;
 }
@@ -87,9 +87,9 @@ export interface FlowOutline {
 }
 
 /** Whether work on an object is blocked and whether the object is being deleted, as read from the API server. */
-export interface Standing {
+export interface ObjectStanding {
   /** Why no work may start: the object is paused, protected, locked (`Taken`) or invalid. */
-  blocked?: Notice;
+  blocked?: FlowNotice;
   deletion?:
     | { way: 'flow'; status: string }
     /** There is nothing to clean up. */
@@ -99,7 +99,7 @@ export interface Standing {
 }
 
 /** The position of an attempt in a flow. */
-export interface Place {
+export interface FlowPosition {
   task: string;
   /** The idempotency key. */
   key: string;
@@ -116,15 +116,15 @@ export type WorkerRequest =
   | { op: 'observe' }
   | { op: 'plan'; flow: string; previous?: unknown }
   | { op: 'onCut'; flow: string }
-  | { op: 'items'; place: Place }
-  | { op: 'run' | 'until' | 'settle'; place: Place; timeoutMs: number };
+  | { op: 'items'; place: FlowPosition }
+  | { op: 'run' | 'until' | 'settle'; place: FlowPosition; timeoutMs: number };
 
 /** Requests from the workflow to the bridge. */
 export type BridgeRequest =
   | { op: 'mirror'; view: FlowView; events: FlowEvent[]; isRepair: boolean }
   | { op: 'acquire' }
   | { op: 'confirm'; hint: RescueHint }
-  | { op: 'answer'; hint: RescueHint; refusal?: Notice }
+  | { op: 'answer'; hint: RescueHint; refusal?: FlowNotice }
   | { op: 'release' };
 
 export type FlowRequest = WorkerRequest | BridgeRequest;
@@ -138,7 +138,7 @@ export interface FlowCall<R extends FlowRequest = FlowRequest> {
    * The standing as the workflow last saw it. If the object's standing differs, the worker does nothing and replies
    * `changed`.
    */
-  standing: Standing;
+  standing: ObjectStanding;
   /** For a run: the spec that it started with. */
   spec?: unknown;
   notes?: unknown;
@@ -149,7 +149,7 @@ export interface FlowCall<R extends FlowRequest = FlowRequest> {
 }
 
 /** The position in a flow that an object's status records. */
-export interface Resumption {
+export interface FlowResumePoint {
   flow: FlowOutline;
   index: number;
   retryCount: number;
@@ -159,19 +159,19 @@ export interface Resumption {
 }
 
 /** What follows from a status. */
-export type Decision =
+export type FlowDecision =
   | { next: 'flow'; flow: FlowOutline }
-  | { next: 'status'; status: string; why?: Notice }
-  | { next: 'idle'; generation: number; unready?: Notice }
+  | { next: 'status'; status: string; why?: FlowNotice }
+  | { next: 'idle'; generation: number; unready?: FlowNotice }
   | { next: 'terminal' }
   | { next: 'end'; succeeded: boolean };
 
 /** Why a call has no result yet. The call is retried. */
-export type Setback =
+export type FlowSetback =
   /** A temporary error. The deadline clock keeps running. */
-  | ({ kind: 'transient' } & Notice)
+  | ({ kind: 'transient' } & FlowNotice)
   /** The outcome is unknown: the peer is unreachable, or no worker defines the task. The deadline clock stops. */
-  | ({ kind: 'stalled' } & Notice)
+  | ({ kind: 'stalled' } & FlowNotice)
   /** The worker process died or abandoned the attempt. */
   | { kind: 'lost' }
   /** The object's lane (its concurrency group) is full. */
@@ -179,32 +179,32 @@ export type Setback =
   /** The object's annotation names a different workflow. */
   | { kind: 'foreign' }
   | { kind: 'gone' }
-  | { kind: 'changed'; standing: Standing };
+  | { kind: 'changed'; standing: ObjectStanding };
 
 /** The result of a call that completed. */
-export type Outcome =
+export type FlowOutcome =
   | { kind: 'done' }
-  | ({ kind: 'failed' } & Notice)
-  | ({ kind: 'pending'; notes?: unknown; atOnce?: boolean } & Notice)
-  | { kind: 'goTo'; status: string; why: Notice; notes?: unknown }
+  | ({ kind: 'failed' } & FlowNotice)
+  | ({ kind: 'pending'; notes?: unknown; atOnce?: boolean } & FlowNotice)
+  | { kind: 'goTo'; status: string; why: FlowNotice; notes?: unknown }
   | {
       kind: 'opened';
       status: string;
       takenUp: boolean;
       quietMs: number;
-      resume?: Resumption;
+      resume?: FlowResumePoint;
       spec?: unknown;
-      why?: Notice;
+      why?: FlowNotice;
     }
   /** The definition does not know the status, flow or task that the object's status names. */
   | { kind: 'unknown'; status: string; message: string }
-  | { kind: 'decided'; decision: Decision }
+  | { kind: 'decided'; decision: FlowDecision }
   | { kind: 'planned'; generation: number; plan: unknown }
   | { kind: 'items'; items: string[] }
   | { kind: 'confirmed'; rescue: Rescue };
 
 /** The result of every activity. */
-export type FlowReply = (Outcome | Setback) & {
+export type FlowReply = (FlowOutcome | FlowSetback) & {
   generation?: number;
   /** The status fields that the operator's author defines. */
   shown?: object;
@@ -227,12 +227,12 @@ export type Rescue = { by: string } & (
   | { verb: 'reset'; targetStatus: string }
 );
 
-export interface FlowEvent extends Notice {
+export interface FlowEvent extends FlowNotice {
   type: 'Normal' | 'Warning';
   key: string;
 }
 
-export interface FlowCondition extends Notice {
+export interface FlowCondition extends FlowNotice {
   type: string;
   status: 'True' | 'False' | 'Unknown';
 }

@@ -18,15 +18,15 @@ import {
 import { isObject } from '../../api/core/json.js';
 import { ENTITY_SIGNALS } from '../core/contract-entity.js';
 import type { EntityEnd, EntityInput } from '../core/contract-entity.js';
-import { cutSummary } from '../core/text.js';
-import { callOf, takeDue } from './agenda.js';
-import { bridgeQueue, FLOW_SIGNALS, LOOK_MS, STATE_QUERY, waitsQueue } from './contract.js';
+import { truncateSummary } from '../core/text.js';
+import { buildFlowCall, takeDueCalls } from './agenda.js';
+import { bridgeQueue, FLOW_SIGNALS, READ_TIMEOUT_MS, STATE_QUERY, waitsQueue } from './contract.js';
 import type { FlowCall, FlowReply, FlowRequest } from './contract.js';
-import { takeReply } from './replies.js';
-import { initialState } from './state.js';
-import type { FlowState, Slot } from './state.js';
-import { steer, takeHint, wake } from './steering.js';
-import { reportOf } from './view.js';
+import { applyFlowReply } from './replies.js';
+import { initialFlowState } from './state.js';
+import type { FlowState, CallSlot } from './state.js';
+import { applyRescue, queueRescueHint, recordChange } from './steering.js';
+import { buildFlowReport } from './view.js';
 
 /** Number of history events after which the workflow continues as new. */
 const MAX_EVENTS = { betweenFlows: 500, inFlow: 2000 };
@@ -37,22 +37,22 @@ const TIMEOUT_MARGIN_MS = 20_000;
 export async function flowEntity(input: EntityInput<unknown, FlowState>): Promise<EntityEnd> {
   const { kind, namespace, name, uid } = input.entity;
   const state =
-    input.carried?.state ?? initialState(`${uid}/${workflowInfo().firstExecutionRunId.slice(-8)}`);
-  const scopes = new Map<Slot, CancellationScope>();
+    input.carried?.state ?? initialFlowState(`${uid}/${workflowInfo().firstExecutionRunId.slice(-8)}`);
+  const scopes = new Map<CallSlot, CancellationScope>();
   const inbox: (() => void)[] = [];
   const setAlarm = createAlarm(() => inbox.push(() => undefined));
-  listen(state, (change) => inbox.push(change));
+  registerHandlers(state, (change) => inbox.push(change));
 
-  function start(slot: Slot, request: FlowRequest): void {
+  function start(slot: CallSlot, request: FlowRequest): void {
     const scope = new CancellationScope();
     scopes.set(slot, scope);
-    const call = callOf(state, { kind, namespace, name, uid }, request);
+    const call = buildFlowCall(state, { kind, namespace, name, uid }, request);
     void scope
-      .run(() => perform(call))
+      .run(() => runActivity(call))
       .then((reply) =>
         inbox.push(() => {
           scopes.delete(slot);
-          takeReply(state, slot, reply, Date.now());
+          applyFlowReply(state, slot, reply, Date.now());
         }),
       );
   }
@@ -65,7 +65,7 @@ export async function flowEntity(input: EntityInput<unknown, FlowState>): Promis
       const isLong = isHistoryLong(state);
       if (isLong && scopes.size === 0)
         return continueAsNew<typeof flowEntity>({ ...input, carried: { sequence: 0, state } });
-      const { due, nextAt } = isLong ? { due: [], nextAt: Infinity } : takeDue(state, Date.now());
+      const { due, nextAt } = isLong ? { due: [], nextAt: Infinity } : takeDueCalls(state, Date.now());
       for (const [slot, scope] of scopes)
         if (state.calls[slot]?.isCut === true && !scope.consideredCancelled) scope.cancel();
       for (const { slot, request } of due) start(slot, request);
@@ -77,7 +77,7 @@ export async function flowEntity(input: EntityInput<unknown, FlowState>): Promis
 }
 
 /** Manages a single timer, which is replaced only when its time changes. */
-function createAlarm(ring: () => void): (at: number) => void {
+function createAlarm(onFire: () => void): (at: number) => void {
   let set: { at: number; scope: CancellationScope } | undefined;
   return (at) => {
     if (set?.at === at) return;
@@ -89,7 +89,7 @@ function createAlarm(ring: () => void): (at: number) => void {
       .then(
         () => {
           if (set === own) set = undefined;
-          ring();
+          onFire();
         },
         () => undefined,
       );
@@ -104,24 +104,24 @@ function isHistoryLong({ run }: FlowState): boolean {
   );
 }
 
-function listen(state: FlowState, post: (change: () => void) => void): void {
+function registerHandlers(state: FlowState, post: (change: () => void) => void): void {
   const on = (signal: string, change: (argument: unknown) => void): void =>
     setHandler(defineSignal<[unknown]>(signal), (argument) => {
       post(() => change(argument));
     });
-  const cancel = (): void => steer(state, { verb: 'cancel', by: 'a client of Temporal' }, Date.now());
+  const cancel = (): void => applyRescue(state, { verb: 'cancel', by: 'a client of Temporal' }, Date.now());
   const text = (value: unknown): string | undefined =>
     typeof value === 'string' ? value.slice(0, 253) : undefined;
-  on(ENTITY_SIGNALS.desired, () => wake(state, 'object'));
-  on(ENTITY_SIGNALS.retire, () => wake(state, 'object'));
-  on(ENTITY_SIGNALS.look, () => wake(state, 'watch'));
+  on(ENTITY_SIGNALS.desired, () => recordChange(state, 'object'));
+  on(ENTITY_SIGNALS.retire, () => recordChange(state, 'object'));
+  on(ENTITY_SIGNALS.look, () => recordChange(state, 'watch'));
   on(FLOW_SIGNALS.cancel, cancel);
   on(FLOW_SIGNALS.repair, () => {
     state.needsRepair = true;
   });
   on(FLOW_SIGNALS.rescue, (hint) => {
     if (isObject(hint))
-      takeHint(state, {
+      queueRescueHint(state, {
         name: text(hint.name),
         uid: text(hint.uid),
         verb: text(hint.verb),
@@ -129,17 +129,17 @@ function listen(state: FlowState, post: (change: () => void) => void): void {
       });
   });
   CancellationScope.current().cancelRequested.catch(() => post(cancel));
-  setHandler(defineQuery(STATE_QUERY), () => reportOf(state));
+  setHandler(defineQuery(STATE_QUERY), () => buildFlowReport(state));
 }
 
 /**
  * Runs one attempt of an activity. The workflow retries it itself, so that it can report the cause and enforce the
  * deadline.
  */
-async function perform(call: FlowCall): Promise<FlowReply> {
+async function runActivity(call: FlowCall): Promise<FlowReply> {
   const { request, object } = call;
   const isTask = request.op === 'run' || request.op === 'until';
-  const about =
+  const summaryText =
     request.op === 'mirror' ? request.view.status : 'place' in request ? request.place.item : undefined;
   try {
     return await scheduleActivity<FlowReply>(
@@ -147,11 +147,12 @@ async function perform(call: FlowCall): Promise<FlowReply> {
       [call],
       {
         taskQueue: queueOf(request),
-        startToCloseTimeout: ('timeoutMs' in request ? request.timeoutMs : LOOK_MS) + TIMEOUT_MARGIN_MS,
+        startToCloseTimeout:
+          ('timeoutMs' in request ? request.timeoutMs : READ_TIMEOUT_MS) + TIMEOUT_MARGIN_MS,
         heartbeatTimeout: '8s',
         retry: { maximumAttempts: 1 },
         cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
-        summary: about && cutSummary(about),
+        summary: summaryText && truncateSummary(summaryText),
       },
     );
   } catch (error) {

@@ -1,44 +1,44 @@
 /** Delays between consecutive calls in a slot. */
-import type { Notice } from './contract.js';
-import { announce } from './state.js';
-import type { FlowState, OpenCall, Slot } from './state.js';
+import type { FlowNotice } from './contract.js';
+import { queueFlowEvent } from './state.js';
+import type { FlowState, OpenCall, CallSlot } from './state.js';
 
 /** A call that has just ended. */
-export interface Ended {
+export interface EndedCall {
   state: FlowState;
-  slot: Slot;
+  slot: CallSlot;
   call: OpenCall;
   now: number;
 }
 
 /** The delay starts at `firstMs` and doubles up to `maxMs`. A change signal ends it early, but not before `minMs`. */
-interface Pace {
+interface DelayPolicy {
   firstMs: number;
   maxMs: number;
   minMs?: number;
 }
 
-const every = (ms: number, minMs = 0): Pace => ({ firstMs: ms, maxMs: ms, minMs });
+const every = (ms: number, minMs = 0): DelayPolicy => ({ firstMs: ms, maxMs: ms, minMs });
 
-export const PACES = {
-  trouble: { firstMs: 1000, maxMs: 60_000 },
+export const DELAY_POLICIES = {
+  problem: { firstMs: 1000, maxMs: 60_000 },
   /** The first retry is almost immediate, but a call that crashes every worker must not loop rapidly. */
   lost: { firstMs: 50, maxMs: 10_000 },
   busy: every(1000, 1000),
-  look: { firstMs: 3000, maxMs: 30_000 },
+  poll: { firstMs: 3000, maxMs: 30_000 },
   /** Only needed to detect an object that was deleted while no bridge was watching. */
   idle: every(86_400_000),
   observe: every(600_000, 2000),
   blocked: every(30_000),
-} satisfies Record<string, Pace>;
+} satisfies Record<string, DelayPolicy>;
 
 /**
  * Delays the slot's next call. A new problem reason is also emitted as an Event, for CRD schemas that prune conditions.
  */
-export function rest(
-  { state, slot, call, now }: Ended,
-  pace: Pace,
-  why?: Notice & { isTrouble: boolean },
+export function delayNextCall(
+  { state, slot, call, now }: EndedCall,
+  policy: DelayPolicy,
+  why?: FlowNotice & { isTrouble: boolean },
 ): void {
   const before = state.rests[slot];
   const isSame = before?.why?.reason === why?.reason;
@@ -46,11 +46,11 @@ export function rest(
   // Calls triggered by a change signal do not increase the delay.
   const count = before === undefined || !isSame ? 0 : before.count + Number(call.startedAt >= before.until);
   state.rests[slot] = {
-    until: now + Math.min(pace.maxMs, pace.firstMs * 2 ** count),
-    notBefore: now + (pace.minMs ?? 0),
+    until: now + Math.min(policy.maxMs, policy.firstMs * 2 ** count),
+    notBefore: now + (policy.minMs ?? 0),
     wakes: call.wakes,
     count,
     why: why && { reason: why.reason, message: why.message, isTrouble: why.isTrouble, since },
   };
-  if (!isSame && why?.isTrouble === true) announce(state, 'Warning', why);
+  if (!isSame && why?.isTrouble === true) queueFlowEvent(state, 'Warning', why);
 }

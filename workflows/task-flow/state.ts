@@ -7,16 +7,16 @@ import type {
   FlowEvent,
   FlowOutline,
   FlowRequest,
-  Notice,
-  Place,
+  FlowNotice,
+  FlowPosition,
   Rescue,
   RescueHint,
-  Standing,
+  ObjectStanding,
   StepOutline,
 } from './contract.js';
 
 /** A notice and the time when it first applied. */
-export interface Since extends Notice {
+export interface TimedNotice extends FlowNotice {
   since: number;
 }
 
@@ -50,7 +50,7 @@ export interface FlowRun {
   strands?: Strand[];
   finished: { ms: number; skipped: boolean }[];
   /** The last failure, until its task has succeeded. */
-  failure?: Notice & { index: number };
+  failure?: FlowNotice & { index: number };
   /** When the backoff ends. */
   retryAt?: number;
   /** Whether `onCut` must be called to decide how to handle a cancellation or deletion. */
@@ -58,7 +58,7 @@ export interface FlowRun {
 }
 
 /** Each slot has at most one call in progress. */
-export type Slot = 'main' | 'observe' | 'mirror' | 'rescue' | 'settle' | `strand ${number}`;
+export type CallSlot = 'main' | 'observe' | 'mirror' | 'rescue' | 'settle' | `strand ${number}`;
 
 /** A call in progress. */
 export interface OpenCall {
@@ -71,14 +71,14 @@ export interface OpenCall {
 }
 
 /** The delay between two calls in a slot. A change signal ends it early, but not before `notBefore`. */
-export interface Rest {
+export interface SlotDelay {
   until: number;
   notBefore: number;
   wakes: number;
   /** Number of consecutive calls without a final result. */
   count: number;
   /** The reason for the delay. `isTrouble` marks a problem that users should know about, not an ordinary wait. */
-  why?: Since & { isTrouble: boolean };
+  why?: TimedNotice & { isTrouble: boolean };
 }
 
 export interface FlowState {
@@ -87,14 +87,14 @@ export interface FlowState {
   isOpen: boolean;
   status: string;
   /** Why the object has its status, if a reason was given. */
-  why?: Notice;
+  why?: FlowNotice;
   /** Whether the worker has been asked what follows from the current status. */
   wasAsked: boolean;
   /** Set while the status has no next step. */
   settled?: 'idle' | 'terminal' | 'succeeded' | 'failed';
   generation: number;
   observedGeneration?: number;
-  standing: Standing;
+  standing: ObjectStanding;
   shown?: object;
   /**
    * Start time of the call that returned `shown`, the author's status fields. A slow read must not overwrite a later
@@ -110,10 +110,10 @@ export interface FlowState {
 
   run?: FlowRun;
   flowRuns: number;
-  hold?: Since & { reason: 'AwaitingRescue' | 'Archived' | 'SelectLoop' | 'StatusUnknown' };
+  hold?: TimedNotice & { reason: 'AwaitingRescue' | 'Archived' | 'SelectLoop' | 'StatusUnknown' };
   /** The statuses that `select` chose in the last minute without the object becoming idle. */
   chosen: { status: string; at: number }[];
-  unsettled: { place: Place; until?: number }[];
+  unsettled: { place: FlowPosition; until?: number }[];
   /** Whether the workflow has started to handle the object's deletion. */
   deletionHeeded?: boolean;
   /** `release`: the finalizers are about to be removed. */
@@ -123,7 +123,7 @@ export interface FlowState {
 
   hints: RescueHint[];
   /** The first hint, from when it is validated until its result is written. */
-  judged?: { rescue: Rescue; refusal?: Notice };
+  judged?: { rescue: Rescue; refusal?: FlowNotice };
 
   /** Statuses that have not been written to the object yet, in order. */
   unwritten: string[];
@@ -140,12 +140,12 @@ export interface FlowState {
   wakes: number;
   /** The value of `wakes` at the last change to the object itself. */
   urgentWake: number;
-  calls: Partial<Record<Slot, OpenCall>>;
-  rests: Partial<Record<Slot, Rest>>;
+  calls: Partial<Record<CallSlot, OpenCall>>;
+  rests: Partial<Record<CallSlot, SlotDelay>>;
 }
 
 /** The state of a workflow that has not read its object yet. */
-export const initialState = (keyPrefix: string): FlowState => ({
+export const initialFlowState = (keyPrefix: string): FlowState => ({
   keyPrefix,
   isOpen: false,
   status: '',
@@ -169,26 +169,27 @@ export const initialState = (keyPrefix: string): FlowState => ({
 });
 
 /** Whether a slot advances the flow, as opposed to reporting on it. */
-export const isWork = (slot: string): boolean => slot === 'main' || slot.startsWith('strand');
+export const isWorkSlot = (slot: string): boolean => slot === 'main' || slot.startsWith('strand');
 
-export const slotOf = (run: FlowRun, strand: Strand): Slot => `strand ${run.strands?.indexOf(strand) ?? 0}`;
+export const slotOf = (run: FlowRun, strand: Strand): CallSlot =>
+  `strand ${run.strands?.indexOf(strand) ?? 0}`;
 
 export const runningStrands = (run: FlowRun | undefined): Strand[] =>
   run?.strands?.filter(({ phase }) => phase === 'running') ?? [];
 
-export const taskName = (run: FlowRun): string => run.flow.tasks[run.index]?.name ?? '';
+export const currentTaskName = (run: FlowRun): string => run.flow.tasks[run.index]?.name ?? '';
 
 /** The current step of a strand, or undefined after its last step. */
-export function stepOf(run: FlowRun, strand: Strand): StepOutline | undefined {
+export function currentStepOf(run: FlowRun, strand: Strand): StepOutline | undefined {
   const task = run.flow.tasks[run.index];
   return (task?.sort === 'each' ? task.steps : [task])[strand.step];
 }
 
 /** The position of a strand, or of the current task as a whole (F3.3). */
-export function placeOf(state: FlowState, run: FlowRun, strand?: Strand): Place {
+export function flowPositionOf(state: FlowState, run: FlowRun, strand?: Strand): FlowPosition {
   const item = strand?.item === undefined ? '' : `/${strand.item}/${strand.step}`;
   return {
-    task: (strand && stepOf(run, strand)?.name) ?? taskName(run),
+    task: (strand && currentStepOf(run, strand)?.name) ?? currentTaskName(run),
     key: `${state.keyPrefix}/f${run.number}/t${run.index}${item}/${run.round}`,
     round: run.round,
     plan: run.plan,
@@ -200,7 +201,11 @@ export function placeOf(state: FlowState, run: FlowRun, strand?: Strand): Place 
 const MAX_EVENTS = 20;
 
 /** Queues an Event for the next status write. */
-export function announce(state: FlowState, type: FlowEvent['type'], { reason, message }: Notice): void {
+export function queueFlowEvent(
+  state: FlowState,
+  type: FlowEvent['type'],
+  { reason, message }: FlowNotice,
+): void {
   state.eventCount += 1;
   const event = { type, reason, message, key: `${state.keyPrefix}/${state.eventCount}` };
   state.events = [...state.events, event].slice(-MAX_EVENTS);

@@ -1,32 +1,32 @@
 /** Activity proxies for Terraform runs, grouped by task queue and timeout (T17.1). */
 import { ActivityCancellationType, proxyActivities } from '@temporalio/workflow';
 import { taskQueues } from '../core/contract.js';
-import { cutSummary } from '../core/text.js';
+import { truncateSummary } from '../core/text.js';
 import { iacQueues } from './contract.js';
 import type { ExecutionPlace } from './contract.js';
 import type { TfExecutingActivities, TfHostActivities, TfMainActivities } from './contract-activities.js';
 
 /** Any workflow input, since all of them name their cluster. */
-interface OfCluster {
+interface ClusterInput {
   cluster: string;
 }
 
 /** All activities heartbeat once per second, so another worker takes over soon after one dies. */
-const SIGN_OF_LIFE = '8s';
+const HEARTBEAT_TIMEOUT = '8s';
 const RETRY = { initialInterval: '200ms', backoffCoefficient: 2, maximumInterval: '10s' } as const;
 
 /** Short server calls. They are retried for as long as the server is unavailable. */
 export function serverActivities(
-  { cluster }: OfCluster,
+  { cluster }: ClusterInput,
   summary: string,
 ): Pick<TfMainActivities, 'tfGrant' | 'tfRelease' | 'tfRevoke' | 'tfCancelTasks'> {
   return proxyActivities<TfMainActivities>({
     taskQueue: taskQueues(cluster).worker,
     startToCloseTimeout: '1m',
-    heartbeatTimeout: SIGN_OF_LIFE,
+    heartbeatTimeout: HEARTBEAT_TIMEOUT,
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: RETRY,
-    summary: cutSummary(summary),
+    summary: truncateSummary(summary),
   });
 }
 
@@ -37,11 +37,11 @@ export function serverActivities(
 const FETCH_ATTEMPTS = 5;
 
 /** The fetch activity. Cancellation does not wait for it, because an abandoned fetch leaves nothing behind. */
-export function fetchActivities({ cluster }: OfCluster): Pick<TfMainActivities, 'tfFetch'> {
+export function fetchActivities({ cluster }: ClusterInput): Pick<TfMainActivities, 'tfFetch'> {
   return proxyActivities<TfMainActivities>({
     taskQueue: taskQueues(cluster).worker,
     startToCloseTimeout: '10m',
-    heartbeatTimeout: SIGN_OF_LIFE,
+    heartbeatTimeout: HEARTBEAT_TIMEOUT,
     cancellationType: ActivityCancellationType.TRY_CANCEL,
     retry: { ...RETRY, maximumAttempts: FETCH_ATTEMPTS },
     summary: 'fetch configuration and variables',
@@ -49,17 +49,17 @@ export function fetchActivities({ cluster }: OfCluster): Pick<TfMainActivities, 
 }
 
 /** Calls to external services. The activity itself counts its attempts and decides when to give up. */
-export function outwardActivities(
-  { cluster }: OfCluster,
+export function outboundCallActivities(
+  { cluster }: ClusterInput,
   summary: string,
 ): Pick<TfMainActivities, 'tfSendTask' | 'tfDeliver'> {
   return proxyActivities<TfMainActivities>({
     taskQueue: taskQueues(cluster).worker,
     startToCloseTimeout: '3m',
-    heartbeatTimeout: SIGN_OF_LIFE,
+    heartbeatTimeout: HEARTBEAT_TIMEOUT,
     cancellationType: ActivityCancellationType.TRY_CANCEL,
     retry: { initialInterval: '1s', backoffCoefficient: 2, maximumInterval: '30s' },
-    summary: cutSummary(summary),
+    summary: truncateSummary(summary),
   });
 }
 
@@ -68,16 +68,16 @@ export function outwardActivities(
  * the operation started.
  */
 export function startActivities(
-  { cluster, place }: OfCluster & { place: ExecutionPlace },
+  { cluster, place }: ClusterInput & { place: ExecutionPlace },
   summary: string,
 ): TfExecutingActivities {
   return proxyActivities<TfExecutingActivities>({
     taskQueue: startQueue(cluster, place),
     startToCloseTimeout: '1m',
-    heartbeatTimeout: SIGN_OF_LIFE,
+    heartbeatTimeout: HEARTBEAT_TIMEOUT,
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: RETRY,
-    summary: cutSummary(summary),
+    summary: truncateSummary(summary),
   });
 }
 
@@ -103,14 +103,14 @@ const WATCH_GRACE_MS = 30_000;
  * @param queueMs how long the host's task queue may go unpolled before the watch fails
  */
 export function hostActivities(
-  { cluster, place }: OfCluster & { place: ExecutionPlace },
+  { cluster, place }: ClusterInput & { place: ExecutionPlace },
   { hostId, waitMs, queueMs }: { hostId: string; waitMs: number; queueMs: number },
 ): TfHostActivities {
   return proxyActivities<TfHostActivities>({
     taskQueue: place.mode === 'k8s' ? taskQueues(cluster).worker : iacQueues(cluster).host(hostId),
     scheduleToStartTimeout: queueMs,
     startToCloseTimeout: waitMs + WATCH_GRACE_MS,
-    heartbeatTimeout: SIGN_OF_LIFE,
+    heartbeatTimeout: HEARTBEAT_TIMEOUT,
     cancellationType: ActivityCancellationType.TRY_CANCEL,
     retry: RETRY,
     summary: 'watch on its host',
@@ -119,13 +119,13 @@ export function hostActivities(
 
 /** The fallback watch, which reads the server's record when the host does not respond. */
 export function recordActivities(
-  { cluster }: OfCluster,
+  { cluster }: ClusterInput,
   waitMs: number,
 ): Pick<TfMainActivities, 'tfWatchRecord'> {
   return proxyActivities<TfMainActivities>({
     taskQueue: taskQueues(cluster).worker,
     startToCloseTimeout: waitMs + WATCH_GRACE_MS,
-    heartbeatTimeout: SIGN_OF_LIFE,
+    heartbeatTimeout: HEARTBEAT_TIMEOUT,
     cancellationType: ActivityCancellationType.TRY_CANCEL,
     retry: RETRY,
     summary: 'watch its record',
@@ -134,13 +134,13 @@ export function recordActivities(
 
 /** The activity that reads, or waits for, task results. */
 export function taskActivities(
-  { cluster }: OfCluster,
+  { cluster }: ClusterInput,
   waitMs: number,
 ): Pick<TfMainActivities, 'tfTaskResults'> {
   return proxyActivities<TfMainActivities>({
     taskQueue: taskQueues(cluster).worker,
     startToCloseTimeout: waitMs + WATCH_GRACE_MS,
-    heartbeatTimeout: SIGN_OF_LIFE,
+    heartbeatTimeout: HEARTBEAT_TIMEOUT,
     cancellationType: ActivityCancellationType.TRY_CANCEL,
     retry: RETRY,
     summary: 'results of tasks',

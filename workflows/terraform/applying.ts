@@ -1,10 +1,10 @@
 import { CancellationScope, condition } from '@temporalio/workflow';
 import { now } from '../core/outcome.js';
-import type { OperationEndNews, OperationNews } from './contract-activities.js';
+import type { OperationEndUpdate, OperationUpdate } from './contract-activities.js';
 import { runOperation } from './operations.js';
 import { stageOfStep } from './phases.js';
 import type { RunEnd } from './phases.js';
-import { briefDoubts, movedRows, settledRows } from './resources.js';
+import { summarizeInDoubt, applyMovesToRows, finalizeResourceRows } from './resources.js';
 import { cancelledEnd, pinOf } from './run-context.js';
 import type { RunContext } from './run-context.js';
 
@@ -12,17 +12,20 @@ import type { RunContext } from './run-context.js';
 export async function applyPlan(run: RunContext): Promise<RunEnd> {
   const { status } = run;
   status.enter('restoring_plan');
-  const watch = createWatch(run);
-  const end = await runOperation(run, { kind: 'apply' }, watch.news).finally(watch.close);
-  return judgeEnd(run, end);
+  const watch = createApplyMonitor(run);
+  const end = await runOperation(run, { kind: 'apply' }, watch.onUpdate).finally(watch.close);
+  return evaluateApplyEnd(run, end);
 }
 
 /**
  * Copies an apply's progress into the status, and raises a problem if stopping or saving the state takes too long
  * (T7.7, T8.6).
  */
-function createWatch(run: RunContext): { news: (news: OperationNews) => void; close: () => void } {
-  const { status, times, trouble } = run;
+function createApplyMonitor(run: RunContext): {
+  onUpdate: (onUpdate: OperationUpdate) => void;
+  close: () => void;
+} {
+  const { status, times, problems } = run;
   const scope = new CancellationScope();
   let isStopping = false;
   let isApplying = false;
@@ -33,34 +36,34 @@ function createWatch(run: RunContext): { news: (news: OperationNews) => void; cl
   };
 
   /** Called when a user or the runner has interrupted the engine. */
-  function stopping(): void {
+  function onInterrupted(): void {
     if (isStopping) return;
     isStopping = true;
     if (run.state.operation !== undefined) run.state.operation.interruptedAt ??= now();
     after(times.stuck, 'waiting for the interrupted engine', () => {
-      trouble.begin(
+      problems.begin(
         'Stuck',
         'the engine was interrupted but has not exited. It may be waiting for a resource; if it never exits, kill it, which leaves the outcome of the apply unknown',
       );
     });
   }
 
-  function news({ step, host, moves, isInterrupted }: OperationNews): void {
+  function onUpdate({ step, host, moves, isInterrupted }: OperationUpdate): void {
     if (step === 'applying' && status.place().stage !== 'applying') run.notify('task_applying');
     if (step !== undefined) status.enter(stageOfStep('apply', step));
     if (host !== undefined) status.progress({ host });
     const rows = status.get('resources');
-    if (rows !== undefined && moves.length > 0) status.set('resources', movedRows(rows, moves));
+    if (rows !== undefined && moves.length > 0) status.set('resources', applyMovesToRows(rows, moves));
     if (step === 'applying' && !isApplying) {
       isApplying = true;
-      after(pinOf(run).applyTimeoutMs, 'applyTimeout', stopping);
+      after(pinOf(run).applyTimeoutMs, 'applyTimeout', onInterrupted);
     }
-    if (isInterrupted === true) stopping();
+    if (isInterrupted === true) onInterrupted();
     if (step === 'saving_state' && !isSaving) {
       isSaving = true;
       status.set('stateSaved', false);
       after(times.remind, 'waiting for the state to be saved', () => {
-        trouble.begin(
+        problems.begin(
           'Saving',
           'the engine has exited, but its state is not saved yet; saving is retried until it succeeds; check drover-server and the host',
         );
@@ -69,16 +72,16 @@ function createWatch(run: RunContext): { news: (news: OperationNews) => void; cl
   }
 
   return {
-    news,
+    onUpdate,
     close: () => {
       scope.cancel();
-      trouble.end('Stuck');
-      trouble.end('Saving');
+      problems.end('Stuck');
+      problems.end('Saving');
     },
   };
 }
 
-function judgeEnd(run: RunContext, { verdict, inDoubt, outputs, state }: OperationEndNews): RunEnd {
+function evaluateApplyEnd(run: RunContext, { verdict, inDoubt, outputs, state }: OperationEndUpdate): RunEnd {
   const { status } = run;
   if (verdict.kind === 'revoked') {
     return run.isCancelled()
@@ -86,24 +89,24 @@ function judgeEnd(run: RunContext, { verdict, inDoubt, outputs, state }: Operati
       : { phase: 'failed', reason: 'NotStarted', message: `the apply did not start: ${verdict.reason}` };
   }
   if (verdict.kind === 'plan') throw new Error('expected the result of an apply, but got that of a plan');
-  const judged = verdict.verdict;
-  const hasBegun = judged.phase === 'applied' || !('hasNoEffect' in judged);
+  const applyVerdict = verdict.verdict;
+  const hasBegun = applyVerdict.phase === 'applied' || !('hasNoEffect' in applyVerdict);
   if (hasBegun || state !== undefined) {
     status.enter('saving_state');
     status.set('stateSaved', true);
   }
   const rows = status.get('resources');
-  if (rows !== undefined) status.set('resources', settledRows(rows, inDoubt));
+  if (rows !== undefined) status.set('resources', finalizeResourceRows(rows, inDoubt));
   if (outputs !== undefined) status.set('outputs', outputs);
-  switch (judged.phase) {
+  switch (applyVerdict.phase) {
     case 'applied':
       return { phase: 'applied', reason: 'Applied', message: 'applied' };
     case 'apply_unknown':
-      status.set('inDoubt', briefDoubts(inDoubt));
-      return judged;
+      status.set('inDoubt', summarizeInDoubt(inDoubt));
+      return applyVerdict;
     case 'failed':
     case 'cancelled': {
-      const { phase, reason, message, isPartial } = judged;
+      const { phase, reason, message, isPartial } = applyVerdict;
       return { phase, reason, message, ...(isPartial === true && { isPartial }) };
     }
   }

@@ -9,10 +9,10 @@ import type { OperationId, OperationStep } from '../../api/terraform/operation-t
 import type { PlanFacts } from '../../api/terraform/plan-facts.js';
 import type { ApplyVerdict, PlanVerdict } from '../../api/terraform/verdict.js';
 import type { InDoubt } from '../../api/terraform/operation-result.js';
-import type { ExecutionPlace, RunEvent, TaskResult, TaskStage, Waiting } from './contract.js';
+import type { ExecutionPlace, RunEvent, TaskResult, TaskStage, WaitingReason } from './contract.js';
 
 /** A rejection, with a machine-readable reason and a human-readable message. */
-export interface Refused {
+export interface TfRefusedAnswer {
   kind: 'refused';
   reason: string;
   message: string;
@@ -22,10 +22,12 @@ export interface Refused {
 export type GrantAnswer =
   | { kind: 'granted'; turn: number }
   /** The slot is held by another run, a user's engine or a recovery, or the workspace is locked. */
-  | ({ kind: 'held'; by: 'run' | 'user' | 'recovery' | 'lock' } & Waiting);
+  | ({ kind: 'held'; by: 'run' | 'user' | 'recovery' | 'lock' } & WaitingReason);
 
 /** The result of fetching a run's inputs. */
-export type FetchAnswer = { kind: 'fetched'; lineage: string; serial: number; commit?: string } | Refused;
+export type FetchAnswer =
+  | { kind: 'fetched'; lineage: string; serial: number; commit?: string }
+  | TfRefusedAnswer;
 
 /** The result of starting an operation. */
 export type StartAnswer =
@@ -33,10 +35,10 @@ export type StartAnswer =
   | { kind: 'started'; hostId: string; host: string }
   /** The host is running its maximum number of engines (T2.5). */
   | { kind: 'full'; message: string }
-  | Refused;
+  | TfRefusedAnswer;
 
 /** The progress of an operation. Large and secret data stays in the store. */
-export interface OperationNews {
+export interface OperationUpdate {
   operation: OperationId;
   revision: number;
   host?: string;
@@ -48,22 +50,22 @@ export interface OperationNews {
   isInterrupted?: boolean;
   state: OperationRecord['state'];
   /** Set once the operation has finished. */
-  end?: OperationEndNews;
+  end?: OperationEndUpdate;
 }
 
 /** The report that an operation's workflow sends to its run while it is in progress. */
-export interface OperationTold {
+export interface OperationReport {
   operation: OperationId;
-  news?: OperationNews;
+  news?: OperationUpdate;
   /** What the operation is waiting for. Absent while it makes progress. */
-  waiting?: Waiting & { since: string };
+  waiting?: WaitingReason & { since: string };
 }
 
 /**
  * How an operation ended, as the worker evaluates it from the stored record (`evaluatePlanResult`,
  * `evaluateApplyResult`).
  */
-export interface OperationEndNews {
+export interface OperationEndUpdate {
   verdict:
     | { kind: 'plan'; verdict: PlanVerdict; plan?: { digest: string; facts: PlanFacts } }
     | { kind: 'apply'; verdict: ApplyVerdict }
@@ -96,7 +98,7 @@ export interface TfMainActivities {
     reason: string;
   }) => Promise<{ kind: 'revoked' } | { kind: 'begun' }>;
   /** Like `tfWatchOperation`, but reads only the store. Used when the operation's host does not respond. */
-  tfWatchRecord: (task: WatchTask) => Promise<OperationNews>;
+  tfWatchRecord: (task: WatchTask) => Promise<OperationUpdate>;
   /** Calls one task: creates its result record, and sends the request until it is acknowledged (T10.2, T10.3). */
   tfSendTask: (task: { run: string; stage: TaskStage; task: string }) => Promise<TaskResult>;
   /**
@@ -147,7 +149,7 @@ export interface TfHostActivities {
    * Waits for a revision newer than the known one, and returns the update. It returns immediately when the operation
    * has finished, and otherwise after 2 s, growing to a minute. It also recovers the data of a crashed runner (T7.4).
    */
-  tfWatchOperation: (task: WatchTask) => Promise<OperationNews>;
+  tfWatchOperation: (task: WatchTask) => Promise<OperationUpdate>;
 }
 
 /** The input of a watch. `revision` is the last known revision. */

@@ -5,7 +5,7 @@
 import type { EngineName } from '../../api/terraform/engine.js';
 import type { OperationId } from '../../api/terraform/operation-terms.js';
 import type { MirrorEnvelope, ObjectRef } from '../core/contract.js';
-import type { EntitySaid } from '../core/contract-entity.js';
+import type { EntityMessage } from '../core/contract-entity.js';
 import type {
   ClosedRun,
   ExecutionPlace,
@@ -17,7 +17,7 @@ import type {
   TaskStage,
   TfSettleResult,
 } from './contract.js';
-import type { Refused } from './contract-activities.js';
+import type { TfRefusedAnswer } from './contract-activities.js';
 
 /** The parts of the pin that the run workflow needs. It contains no variable values or tokens. */
 export interface PinSummary {
@@ -85,7 +85,7 @@ export type ConfirmedRequest =
   | { kind: 'trigger'; name: string; isOn: boolean; user: string; at: string }
   | { kind: 'cancel'; user: string; interrupt: boolean }
   | { kind: 'kill' | 'release' | 'resolve'; user: string; reason: string }
-  | Refused;
+  | TfRefusedAnswer;
 
 /** A run to create. Its name is deterministic. */
 export type CreateRun =
@@ -97,7 +97,7 @@ export type CreateRun =
 export type CreatedRun =
   | { kind: 'created'; name: string; uid: string; target: string }
   | { kind: 'skipped'; reason: string; message: string }
-  | Refused;
+  | TfRefusedAnswer;
 
 /** The bridge's activities for runs. `object` is the calling run. */
 export interface TfRunBridgeActivities {
@@ -105,7 +105,7 @@ export interface TfRunBridgeActivities {
    * Pins the run, once (T5.1). It is rejected if the run no longer exists or is being deleted, or if its workspace
    * cannot run.
    */
-  tfPin: (task: { object: ObjectRef }) => Promise<{ kind: 'pinned'; pin: PinSummary } | Refused>;
+  tfPin: (task: { object: ObjectRef }) => Promise<{ kind: 'pinned'; pin: PinSummary } | TfRefusedAnswer>;
   /**
    * Signals the current workflow of the run's workspace. `told` means that the signal was sent, and `away` that no
    * workflow is running.
@@ -144,7 +144,7 @@ export interface TfRunBridgeActivities {
 }
 
 /** The starting point for a new epoch of a workspace (T3.5). */
-export interface WorkspaceFound {
+export interface ObservedWorkspace {
   /** The unfinished runs, in creation order. */
   runs: (QueuedRun & { isGranted: boolean })[];
   slot: {
@@ -162,12 +162,12 @@ export interface WorkspaceFound {
 
 /** The bridge's activities for workspaces. They are authenticated in the same way as the workspace's mirror calls. */
 export interface TfWorkspaceBridgeActivities {
-  tfLookAtWorkspace: (said: MirrorEnvelope<EntitySaid<null>>) => Promise<WorkspaceFound>;
+  tfLookAtWorkspace: (envelope: MirrorEnvelope<EntityMessage<null>>) => Promise<ObservedWorkspace>;
   tfConfirmWorkspaceRequest: (
-    said: MirrorEnvelope<EntitySaid<{ id: string }>>,
+    envelope: MirrorEnvelope<EntityMessage<{ id: string }>>,
   ) => Promise<RequestOutcome & { request?: 'resolve' }>;
   /** Verifies that a run's workflow has really closed, and returns what is known about the run. */
-  tfConfirmClosed: (said: MirrorEnvelope<EntitySaid<ClosedRun>>) => Promise<
+  tfConfirmClosed: (envelope: MirrorEnvelope<EntityMessage<ClosedRun>>) => Promise<
     | {
         kind: 'closed';
         type: RunType;
@@ -184,13 +184,13 @@ export interface TfWorkspaceBridgeActivities {
   >;
   /** Interrupts or kills the plans of a closed run, if there are any. Its apply continues (T16.3). */
   tfStopPlans: (
-    said: MirrorEnvelope<EntitySaid<ClosedRun & { order: 'interrupt' | 'kill' }>>,
+    envelope: MirrorEnvelope<EntityMessage<ClosedRun & { order: 'interrupt' | 'kill' }>>,
   ) => Promise<void>;
   /**
    * Writes the final status of a run that no longer has a workflow. For `apply_unknown`, it also creates the reconcile
    * run (T8.8).
    */
-  tfEndRun: (said: MirrorEnvelope<EntitySaid<{ run: ObjectRef } & TfSettleResult>>) => Promise<void>;
+  tfEndRun: (envelope: MirrorEnvelope<EntityMessage<{ run: ObjectRef } & TfSettleResult>>) => Promise<void>;
   /** Creates a drift check run (T13.2). */
-  tfCreateDriftRun: (said: MirrorEnvelope<EntitySaid<{ at: string }>>) => Promise<CreatedRun>;
+  tfCreateDriftRun: (envelope: MirrorEnvelope<EntityMessage<{ at: string }>>) => Promise<CreatedRun>;
 }

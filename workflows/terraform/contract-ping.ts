@@ -4,7 +4,7 @@
  * read keys.
  */
 import type { ObjectRef } from '../core/contract.js';
-import type { Refused } from './contract-activities.js';
+import type { TfRefusedAnswer } from './contract-activities.js';
 
 /** The workflow type. It runs on the main task queue. */
 export const PING_WORKFLOW = 'tfPing';
@@ -24,9 +24,9 @@ export interface TfPingInput {
 
 /**
  * The workflow's result. Reasons: `NotAnswered`, `EgressRefused`, `SecretNotFound`, `Forbidden`, `NoServiceAccount`,
- * `Gone`.
+ * `DeletionWaitResult`.
  */
-export type PingAnswer = { kind: 'answered' } | Refused;
+export type PingAnswer = { kind: 'answered' } | TfRefusedAnswer;
 
 /** The activities on the main task queue. */
 export interface TfPingActivities {

@@ -42,7 +42,7 @@ export const runIdPrefix = (cluster: string): string => `tfr/${cluster}/`;
 export const runWorkflowId = (cluster: string, { namespace, name, uid }: ObjectRef): string =>
   `${runIdPrefix(cluster)}${namespace}/${name}/${uid.slice(0, 8)}`;
 /** The IDs of a run's child workflows, derived from the run's workflow ID. */
-export const childIds = {
+export const runChildWorkflowIds = {
   plan: (run: string, n: number): string => `${run}/plan-${n}`,
   apply: (run: string): string => `${run}/apply`,
   tasks: (run: string, stage: TaskStage): string => `${run}/tasks/${stage}`,
@@ -83,11 +83,11 @@ export const TF_SIGNALS = {
    * longer exists.
    */
   runClosed: 'runClosed',
-  /** To a run, with a {@link Granted}. It may be delivered more than once. */
+  /** To a run, with a {@link TurnGrant}. It may be delivered more than once. */
   granted: 'granted',
-  /** To a run, with a {@link Waiting}: why the run is still queued. */
+  /** To a run, with a {@link WaitingReason}: why the run is still queued. */
   locked: 'locked',
-  /** To a run from its operation, with an {@link OperationTold}. It is only displayed, and never drives a decision. */
+  /** To a run from its operation, with an {@link OperationReport}. It is only displayed, and never drives a decision. */
   operation: 'operation',
   /**
    * To a run from a task stage, with a list of {@link TaskResult}. It is only displayed, and never drives a decision.
@@ -212,12 +212,12 @@ export interface QueuedRun {
  * Grants a run its turn: either for the slot, or to plan alongside other runs. The run acquires the slot itself, with
  * `tfGrant`.
  */
-export interface Granted {
+export interface TurnGrant {
   run: string;
 }
 
 /** Why progress is blocked, with a machine-readable reason and a human-readable message. */
-export interface Waiting {
+export interface WaitingReason {
   reason: string;
   message: string;
 }
@@ -351,4 +351,4 @@ export interface TaskResult {
 }
 
 /** The problems that `attention_required` can report. */
-export const TROUBLES = ['HostSilent', 'Stuck', 'Saving'] as const;
+export const ATTENTION_REASONS = ['HostSilent', 'Stuck', 'Saving'] as const;

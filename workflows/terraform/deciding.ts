@@ -10,7 +10,7 @@ import type { RunEnd } from './phases.js';
  * Waits until the plan has enough approvals, is rejected, or times out, whichever happens first (T6.4). An auto-apply
  * workspace gets its permit from the bridge instead (T6.6).
  */
-export async function decide(run: RunContext): Promise<RunEnd | undefined> {
+export async function awaitPlanApproval(run: RunContext): Promise<RunEnd | undefined> {
   const { input, status, state } = run;
   const { autoApply, approval } = pinOf(run);
   const { plan } = state;
@@ -24,24 +24,24 @@ export async function decide(run: RunContext): Promise<RunEnd | undefined> {
     if (answer.kind === 'permitted') return undefined;
     why = `waiting for approval despite autoApply: ${answer.message}`;
   }
-  const asking: NonNullable<typeof state.asking> = { decision: undefined };
-  state.asking = asking;
-  const shown = status.get('plan');
-  if (shown !== undefined)
+  const pending: NonNullable<typeof state.pendingApproval> = { decision: undefined };
+  state.pendingApproval = pending;
+  const planStatus = status.get('plan');
+  if (planStatus !== undefined)
     status.set('plan', {
-      ...shown,
+      ...planStatus,
       approveBy: new Date(Date.now() + approval.timeoutMs).toISOString(),
     });
   status.enter('apply_pending');
-  status.waits({ reason: 'ApprovalRequired', message: `${why} (plan ${plan.digest.slice(0, 12)})` });
+  status.setWaiting({ reason: 'ApprovalRequired', message: `${why} (plan ${plan.digest.slice(0, 12)})` });
   run.notify('approval_required');
-  await condition(() => asking.decision !== undefined || run.isCancelled(), approval.timeoutMs, {
+  await condition(() => pending.decision !== undefined || run.isCancelled(), approval.timeoutMs, {
     summary: 'waiting for approval',
   });
-  state.asking = undefined;
-  status.waits(undefined);
-  if (asking.decision === 'approved') return undefined;
-  if (asking.decision !== undefined) return asking.decision;
+  state.pendingApproval = undefined;
+  status.setWaiting(undefined);
+  if (pending.decision === 'approved') return undefined;
+  if (pending.decision !== undefined) return pending.decision;
   if (run.isCancelled()) return cancelledEnd(run);
   run.notify('approval_timeout');
   return {

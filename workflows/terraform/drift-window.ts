@@ -28,19 +28,19 @@ export function nextDriftCheck(
   { now, last, uid }: { now: number; last?: number; uid: string },
 ): number {
   const { intervalMs } = schedule;
-  let due = last === undefined ? now + Math.floor(intervalMs * phaseOf(uid)) : last + intervalMs;
+  let due = last === undefined ? now + Math.floor(intervalMs * jitterFraction(uid)) : last + intervalMs;
   if (now - due > HOUR_MS) due += Math.ceil((now - due) / intervalMs) * intervalMs;
-  return intoWindow(schedule, Math.max(due, now), phaseOf(uid));
+  return moveIntoWindow(schedule, Math.max(due, now), jitterFraction(uid));
 }
 
-function intoWindow({ startTime, endTime, timeZone }: DriftSchedule, at: number, phase: number): number {
+function moveIntoWindow({ startTime, endTime, timeZone }: DriftSchedule, at: number, jitter: number): number {
   const start = timeOfDay(startTime);
   const end = timeOfDay(endTime);
   const length = (end - start + DAY_MS) % DAY_MS || DAY_MS;
   const local = at + offsetOf(at, timeZone);
   const sinceStart = (((local - start) % DAY_MS) + DAY_MS) % DAY_MS;
   if (sinceStart < length) return at;
-  const moved = local + (DAY_MS - sinceStart) + Math.floor(length * phase);
+  const moved = local + (DAY_MS - sinceStart) + Math.floor(length * jitter);
   return toUtc(moved, timeZone);
 }
 
@@ -64,7 +64,7 @@ function offsetOf(at: number, timeZone: string): number {
   });
   const parts = new Map(format.formatToParts(at).map(({ type, value }) => [type, Number(value)]));
   const part = (name: Intl.DateTimeFormatPartTypes): number => parts.get(name) ?? 0;
-  const shown = Date.UTC(
+  const wallClock = Date.UTC(
     part('year'),
     part('month') - 1,
     part('day'),
@@ -72,7 +72,7 @@ function offsetOf(at: number, timeZone: string): number {
     part('minute'),
     part('second'),
   );
-  return shown - Math.floor(at / 1000) * 1000;
+  return wallClock - Math.floor(at / 1000) * 1000;
 }
 
 function timeOfDay(text: string): number {
@@ -81,7 +81,7 @@ function timeOfDay(text: string): number {
 }
 
 /** Maps a UID to a stable number in [0, 1). */
-function phaseOf(uid: string): number {
+function jitterFraction(uid: string): number {
   let hash = 2_166_136_261;
   for (let i = 0; i < uid.length; i += 1) hash = Math.imul(hash ^ uid.charCodeAt(i), 16_777_619);
   return (hash >>> 0) / 2 ** 32;

@@ -3,8 +3,8 @@ import type { RunEvent } from './contract.js';
 import type { TfRunBridgeActivities } from './contract-bridge.js';
 import type { RunContext } from './run-context.js';
 import type { RunEnd } from './phases.js';
-import { askTasks } from './run-tasks.js';
-import { giveBack, leaveQueue } from './turn.js';
+import { callStageTasks } from './run-tasks.js';
+import { releaseWorkspaceSlot, leaveQueue } from './turn.js';
 
 /**
  * Runs the steps between a run's main work and its terminal phase: post-apply tasks, releasing the slot, and follow-up
@@ -12,17 +12,17 @@ import { giveBack, leaveQueue } from './turn.js';
  */
 export async function endRun(run: RunContext, end: RunEnd): Promise<void> {
   const { state, status } = run;
-  if (end.phase === 'applied') await askTasks(run, 'post_apply');
+  if (end.phase === 'applied') await callStageTasks(run, 'post_apply');
   if (state.turn !== undefined) {
     const { cluster, object } = run.input;
-    const why = await giveBack({ cluster, run: object.uid, turn: state.turn });
+    const why = await releaseWorkspaceSlot({ cluster, run: object.uid, turn: state.turn });
     if (why !== undefined)
       status.note({ key: 'not-released', type: 'Warning', reason: 'NotReleased', message: why });
   }
   state.isReleased = true;
   await leaveQueue(run);
   await fireTriggers(run, end);
-  if (end.phase === 'apply_unknown') await reconcile(run);
+  if (end.phase === 'apply_unknown') await createReconcileRun(run);
   run.notify(eventOf(end));
   await status.finish(end);
 }
@@ -84,7 +84,7 @@ async function fireTriggers({ input, status }: RunContext, { phase }: RunEnd): P
 }
 
 /** Creates a reconcile run to determine what the apply did (T8.8). */
-async function reconcile({ input, status }: RunContext): Promise<void> {
+async function createReconcileRun({ input, status }: RunContext): Promise<void> {
   const { tfCreateRun } = bridgeActivities<TfRunBridgeActivities>(input, 'create the reconcile run');
   const created = await tfCreateRun({ object: input.object, create: { kind: 'reconcile' } });
   status.note(

@@ -7,11 +7,11 @@ import {
   startChild,
 } from '@temporalio/workflow';
 import { WorkflowExecutionAlreadyStartedError } from '@temporalio/common';
-import { cutSummary } from '../core/text.js';
+import { truncateSummary } from '../core/text.js';
 import { recordActivities } from './activities.js';
 import { TF_WORKFLOWS } from './contract.js';
 import type { TfOperationInput } from './contract.js';
-import type { OperationEndNews, OperationNews } from './contract-activities.js';
+import type { OperationEndUpdate, OperationUpdate } from './contract-activities.js';
 import type { tfOperation } from './operation.js';
 
 /** How long one poll of a record waits for a change. */
@@ -27,8 +27,8 @@ const RECORD_WAIT_MS = 30_000;
 export async function followOperation(
   workflowId: string,
   input: TfOperationInput,
-  told: (news: OperationNews) => void,
-): Promise<OperationEndNews> {
+  onUpdate: (update: OperationUpdate) => void,
+): Promise<OperationEndUpdate> {
   try {
     const child = await startChild<typeof tfOperation>(TF_WORKFLOWS.operation, {
       workflowId,
@@ -36,30 +36,30 @@ export async function followOperation(
       parentClosePolicy: ParentClosePolicy.ABANDON,
       // The child's result shows whether the operation had started when the cancellation arrived.
       cancellationType: ChildWorkflowCancellationType.WAIT_CANCELLATION_COMPLETED,
-      staticSummary: cutSummary(input.operation),
+      staticSummary: truncateSummary(input.operation),
     });
     return await child.result();
   } catch (error) {
     if (isCancellation(error) && CancellationScope.current().consideredCancelled) throw error;
-    const mayGoOn =
+    const canFollowRecord =
       error instanceof WorkflowExecutionAlreadyStartedError || error instanceof ChildWorkflowFailure;
-    if (!mayGoOn) throw error;
+    if (!canFollowRecord) throw error;
   }
-  return CancellationScope.nonCancellable(() => followRecord(input, told));
+  return CancellationScope.nonCancellable(() => followRecord(input, onUpdate));
 }
 
 /** Polls the server's record of an operation until the operation ends. */
 export async function followRecord(
   input: TfOperationInput,
-  told: (news: OperationNews) => void,
-): Promise<OperationEndNews> {
+  onUpdate: (update: OperationUpdate) => void,
+): Promise<OperationEndUpdate> {
   const { run, operation, place } = input;
   let revision = 0;
   for (;;) {
     const { tfWatchRecord } = recordActivities(input, RECORD_WAIT_MS);
-    const news = await tfWatchRecord({ run, operation, revision, place, waitMs: RECORD_WAIT_MS });
-    if (news.end !== undefined) return news.end;
-    ({ revision } = news);
-    told(news);
+    const update = await tfWatchRecord({ run, operation, revision, place, waitMs: RECORD_WAIT_MS });
+    if (update.end !== undefined) return update.end;
+    ({ revision } = update);
+    onUpdate(update);
   }
 }

@@ -4,29 +4,30 @@
  */
 import { isObject } from '../../api/core/json.js';
 import { OPERATION_STEPS } from '../../api/terraform/operation-terms.js';
-import type { TaskResult, Waiting } from './contract.js';
-import type { OperationTold } from './contract-activities.js';
+import type { TaskResult, WaitingReason } from './contract.js';
+import type { OperationReport } from './contract-activities.js';
 
-const hasTexts = (said: unknown, ...fields: string[]): said is Record<string, unknown> =>
-  isObject(said) && fields.every((field) => typeof said[field] === 'string');
+const hasStringFields = (payload: unknown, ...fields: string[]): payload is Record<string, unknown> =>
+  isObject(payload) && fields.every((field) => typeof payload[field] === 'string');
 
-const isNews = (said: unknown): boolean =>
-  isObject(said) &&
-  (said.step === undefined || OPERATION_STEPS.some((step) => step === said.step)) &&
-  (said.host === undefined || typeof said.host === 'string') &&
-  Array.isArray(said.moves) &&
-  said.moves.every((move) => hasTexts(move, 'address', 'action', 'status'));
+const isOperationUpdate = (payload: unknown): boolean =>
+  isObject(payload) &&
+  (payload.step === undefined || OPERATION_STEPS.some((step) => step === payload.step)) &&
+  (payload.host === undefined || typeof payload.host === 'string') &&
+  Array.isArray(payload.moves) &&
+  payload.moves.every((move) => hasStringFields(move, 'address', 'action', 'status'));
 
 /** Validates the payload of the `locked` signal. */
-export const isWaiting = (said: unknown): said is Waiting & object => hasTexts(said, 'reason', 'message');
+export const isWaitingReason = (payload: unknown): payload is WaitingReason & object =>
+  hasStringFields(payload, 'reason', 'message');
 
 /** Validates the payload of the `operation` signal. */
-export const isTold = (said: unknown): said is OperationTold & object =>
-  hasTexts(said, 'operation') &&
-  (said.news === undefined || isNews(said.news)) &&
-  (said.waiting === undefined || isWaiting(said.waiting));
+export const isOperationReport = (payload: unknown): payload is OperationReport & object =>
+  hasStringFields(payload, 'operation') &&
+  (payload.news === undefined || isOperationUpdate(payload.news)) &&
+  (payload.waiting === undefined || isWaitingReason(payload.waiting));
 
 /** Validates the payload of the `tasks` signal. */
-export const areTaskResults = (said: unknown): said is TaskResult[] =>
-  Array.isArray(said) &&
-  said.every((result) => hasTexts(result, 'name', 'stage', 'enforcementLevel', 'status'));
+export const areTaskResults = (payload: unknown): payload is TaskResult[] =>
+  Array.isArray(payload) &&
+  payload.every((result) => hasStringFields(result, 'name', 'stage', 'enforcementLevel', 'status'));

@@ -6,13 +6,13 @@ import {
   TimeoutFailure,
 } from '@temporalio/workflow';
 import { hostActivities, recordActivities } from './activities.js';
-import type { TfOperationInput, Waiting } from './contract.js';
-import type { OperationEndNews, OperationNews, WatchTask } from './contract-activities.js';
-import type { Teller } from './operation-teller.js';
+import type { TfOperationInput, WaitingReason } from './contract.js';
+import type { OperationEndUpdate, OperationUpdate, WatchTask } from './contract-activities.js';
+import type { OperationReporter } from './operation-teller.js';
 
 /** The result of watching an operation. */
-export type Watched =
-  | { kind: 'ended'; end: OperationEndNews }
+export type OperationWatchResult =
+  | { kind: 'ended'; end: OperationEndUpdate }
   /** The history is long, so the workflow must continue as new. */
   | { kind: 'long'; revision: number }
   /** The operation has not started and its host is unresponsive, so any host may take it. */
@@ -27,53 +27,57 @@ const MAX_WAIT_MS = 60_000;
  * Watches an operation on its host. While the host is unresponsive, it also watches the server's record, so that the
  * end is seen from either source (T16.1).
  */
-export async function watchOperation(
+export async function watchOperationOnHost(
   input: TfOperationInput,
   from: { hostId: string; revision: number },
-  teller: Teller,
-): Promise<Watched> {
+  reporter: OperationReporter,
+): Promise<OperationWatchResult> {
   const { times } = input;
   const scope = new CancellationScope();
-  const begunAt = Date.now();
+  const startedAt = Date.now();
   let { revision } = from;
-  let latest: OperationNews | undefined;
-  let answeredAt = begunAt;
+  let latest: OperationUpdate | undefined;
+  let answeredAt = startedAt;
   let watches = 0;
-  let found: Watched | undefined;
+  let result: OperationWatchResult | undefined;
   const graceMs = Math.min(times.hostSilent, times.hostQueue);
-  const waits = createWaits(Math.min(MAX_WAIT_MS, times.hostSilent / 2));
+  const backoff = createBackoff(Math.min(MAX_WAIT_MS, times.hostSilent / 2));
   const task = (waitMs: number): WatchTask => {
     const { run, operation, place } = input;
     return { run, operation, place, revision, waitMs };
   };
 
-  function take(news: OperationNews): void {
+  function handleUpdate(update: OperationUpdate): void {
     watches += 1;
-    waits.answered(news.revision > revision);
-    if (news.revision >= revision || news.end !== undefined) {
-      latest = news;
-      ({ revision } = news);
-      teller.news(news);
+    backoff.answered(update.revision > revision);
+    if (update.revision >= revision || update.end !== undefined) {
+      latest = update;
+      ({ revision } = update);
+      reporter.update(update);
     }
-    const silent = silenceOf(news, { begunAt, from: from.hostId, limitMs: times.hostSilent });
-    teller.waits(silent);
-    if (news.end !== undefined) found ??= { kind: 'ended', end: news.end };
-    else if (silent !== undefined && news.state === 'prepared') found ??= { kind: 'elsewhere', revision };
-    else if (watches >= MAX_WATCHES) found ??= { kind: 'long', revision };
+    const silent = detectSilentHost(update, {
+      begunAt: startedAt,
+      from: from.hostId,
+      limitMs: times.hostSilent,
+    });
+    reporter.setWaiting(silent);
+    if (update.end !== undefined) result ??= { kind: 'ended', end: update.end };
+    else if (silent !== undefined && update.state === 'prepared') result ??= { kind: 'elsewhere', revision };
+    else if (watches >= MAX_WATCHES) result ??= { kind: 'long', revision };
   }
 
   async function watchHost(): Promise<void> {
-    while (found === undefined) {
-      const waitMs = waits.next();
+    while (result === undefined) {
+      const waitMs = backoff.next();
       const { tfWatchOperation } = hostActivities(input, {
         hostId: from.hostId,
         waitMs,
         queueMs: times.hostQueue,
       });
       try {
-        const news = await tfWatchOperation(task(waitMs));
+        const update = await tfWatchOperation(task(waitMs));
         answeredAt = Date.now();
-        take(news);
+        handleUpdate(update);
       } catch (error) {
         if (!isQueueSilent(error)) throw error;
       }
@@ -81,16 +85,16 @@ export async function watchOperation(
   }
 
   async function watchRecord(): Promise<void> {
-    while (found === undefined) {
-      const looks = teller.looks();
-      await condition(() => found !== undefined || teller.looks() > looks, graceMs, {
+    while (result === undefined) {
+      const refreshCount = reporter.refreshCount();
+      await condition(() => result !== undefined || reporter.refreshCount() > refreshCount, graceMs, {
         summary: 'waiting for the host',
       });
-      const isAsked = teller.looks() > looks;
-      while (found === undefined && (isAsked || Date.now() - answeredAt >= graceMs)) {
-        const waitMs = isAsked ? 0 : waits.next();
-        take(await recordActivities(input, waitMs).tfWatchRecord(task(waitMs)));
-        if (isAsked) break;
+      const isRefreshRequested = reporter.refreshCount() > refreshCount;
+      while (result === undefined && (isRefreshRequested || Date.now() - answeredAt >= graceMs)) {
+        const waitMs = isRefreshRequested ? 0 : backoff.next();
+        handleUpdate(await recordActivities(input, waitMs).tfWatchRecord(task(waitMs)));
+        if (isRefreshRequested) break;
       }
     }
   }
@@ -98,14 +102,14 @@ export async function watchOperation(
   try {
     await scope.run(() => Promise.race([watchHost(), watchRecord()]));
   } catch (error) {
-    if (found === undefined || !isCancellation(error)) throw error;
+    if (result === undefined || !isCancellation(error)) throw error;
   }
   scope.cancel();
-  return found ?? { kind: 'elsewhere', revision: latest?.revision ?? revision };
+  return result ?? { kind: 'elsewhere', revision: latest?.revision ?? revision };
 }
 
 /** The wait time of the next watch. It doubles whenever a watch returns no change. */
-function createWaits(maxMs: number): { next: () => number; answered: (isNew: boolean) => void } {
+function createBackoff(maxMs: number): { next: () => number; answered: (isNew: boolean) => void } {
   let ms = Math.min(FIRST_WAIT_MS, maxMs);
   return {
     next: () => ms,
@@ -119,11 +123,11 @@ function createWaits(maxMs: number): { next: () => number; answered: (isNew: boo
  * Returns the `HostSilent` reason if the runner's heartbeats have stopped. Silence does not prove that the runner is
  * dead (T7.5).
  */
-function silenceOf(
-  { operation, host, heartbeatAt, end }: OperationNews,
-  { begunAt, from, limitMs }: { begunAt: number; from: string; limitMs: number },
-): Waiting | undefined {
-  const last = heartbeatAt === undefined ? begunAt : Date.parse(heartbeatAt);
+function detectSilentHost(
+  { operation, host, heartbeatAt, end }: OperationUpdate,
+  { begunAt: startedAt, from, limitMs }: { begunAt: number; from: string; limitMs: number },
+): WaitingReason | undefined {
+  const last = heartbeatAt === undefined ? startedAt : Date.parse(heartbeatAt);
   if (end !== undefined || Date.now() - last < limitMs) return undefined;
   return {
     reason: 'HostSilent',

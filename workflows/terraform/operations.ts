@@ -2,16 +2,16 @@ import { CancellationScope, condition, isCancellation, workflowInfo } from '@tem
 import { operationId } from '../../api/terraform/operation-terms.js';
 import { bridgeActivities } from '../core/bridge-activities.js';
 import { serverActivities } from './activities.js';
-import { childIds } from './contract.js';
+import { runChildWorkflowIds } from './contract.js';
 import type { ExecutionPlace, TfOperationInput } from './contract.js';
-import type { OperationEndNews, OperationNews } from './contract-activities.js';
+import type { OperationEndUpdate, OperationUpdate } from './contract-activities.js';
 import type { PinSummary, TfRunBridgeActivities } from './contract-bridge.js';
 import { followOperation } from './follow.js';
 import { pinOf } from './run-context.js';
 import type { LiveOperation, RunContext } from './run-context.js';
 
 /** Returns where a run's operations execute. */
-export function placeOf({ executionMode, agentPool = '' }: PinSummary): ExecutionPlace {
+export function executionPlaceOf({ executionMode, agentPool = '' }: PinSummary): ExecutionPlace {
   return executionMode === 'agent' ? { mode: 'agent', pool: agentPool } : { mode: executionMode };
 }
 
@@ -23,49 +23,50 @@ export function placeOf({ executionMode, agentPool = '' }: PinSummary): Executio
 export async function runOperation(
   run: RunContext,
   which: { kind: 'plan'; n: number } | { kind: 'apply' },
-  news: (news: OperationNews) => void,
-): Promise<OperationEndNews> {
+  onUpdate: (news: OperationUpdate) => void,
+): Promise<OperationEndUpdate> {
   const { input, state, times } = run;
   const id = operationId(input.object.uid, which);
-  const own = workflowInfo().workflowId;
+  const ownId = workflowInfo().workflowId;
   const task: TfOperationInput = {
     cluster: input.cluster,
-    parent: own,
+    parent: ownId,
     operation: id,
     run: input.object.uid,
-    place: placeOf(pinOf(run)),
+    place: executionPlaceOf(pinOf(run)),
     times,
   };
-  const operation: LiveOperation = { id, kind: which.kind, news };
+  const operation: LiveOperation = { id, kind: which.kind, onUpdate };
   state.operation = operation;
   const scope = new CancellationScope();
-  const workflowId = which.kind === 'plan' ? childIds.plan(own, which.n) : childIds.apply(own);
-  const ended = scope.run(() => followOperation(workflowId, task, news));
-  let isOver = false;
-  const over = (): void => void (isOver = true);
-  ended.then(over, over);
+  const workflowId =
+    which.kind === 'plan' ? runChildWorkflowIds.plan(ownId, which.n) : runChildWorkflowIds.apply(ownId);
+  const ended = scope.run(() => followOperation(workflowId, task, onUpdate));
+  let isSettled = false;
+  const markSettled = (): void => void (isSettled = true);
+  ended.then(markSettled, markSettled);
   try {
-    await condition(() => isOver || run.isCancelled());
-    if (isOver) return await ended;
-    return await stop(run, { operation, scope, ended });
+    await condition(() => isSettled || run.isCancelled());
+    if (isSettled) return await ended;
+    return await stopOperation(run, { operation, scope, ended });
   } finally {
     state.operation = undefined;
-    run.status.waits(undefined);
-    run.trouble.end('HostSilent');
+    run.status.setWaiting(undefined);
+    run.problems.end('HostSilent');
   }
 }
 
-interface Stopping {
+interface StopContext {
   operation: LiveOperation;
   scope: CancellationScope;
-  ended: Promise<OperationEndNews>;
+  ended: Promise<OperationEndUpdate>;
 }
 
 /**
  * Revokes an operation that has not started. A started plan is stopped. A started apply continues, because only a user
  * may interrupt it.
  */
-async function stop(run: RunContext, stopping: Stopping): Promise<OperationEndNews> {
+async function stopOperation(run: RunContext, stopping: StopContext): Promise<OperationEndUpdate> {
   const { operation, scope, ended } = stopping;
   const reason = run.state.cancel?.reason ?? 'the run was cancelled';
   const revoke = () =>
@@ -84,18 +85,18 @@ async function stop(run: RunContext, stopping: Stopping): Promise<OperationEndNe
     }
     if ((await revoke()).kind === 'revoked')
       return { verdict: { kind: 'revoked', reason }, inDoubt: [], inDoubtCount: 0 };
-    return stopBegun(run, { operation, ended: followAgain(run, operation) }, reason);
+    return stopStartedOperation(run, { operation, ended: followAgain(run, operation) }, reason);
   }
-  return stopBegun(run, { operation, ended }, reason);
+  return stopStartedOperation(run, { operation, ended }, reason);
 }
 
-async function stopBegun(
+async function stopStartedOperation(
   run: RunContext,
-  { operation, ended }: Omit<Stopping, 'scope'>,
+  { operation, ended }: Omit<StopContext, 'scope'>,
   reason: string,
-): Promise<OperationEndNews> {
+): Promise<OperationEndUpdate> {
   if (operation.kind === 'apply') {
-    run.takeBackCancel();
+    run.withdrawCancel();
     return ended;
   }
   const { input, times } = run;
@@ -103,24 +104,26 @@ async function stopBegun(
   const order = { object: input.object, operation: operation.id, reason };
   operation.interruptedAt = new Date().toISOString();
   await tfStopPlan({ ...order, order: 'interrupt' });
-  let isOver = false;
-  const over = (): void => void (isOver = true);
-  ended.then(over, over);
-  const wasSoon = await condition(() => isOver, times.kill, { summary: 'waiting for the interrupted plan' });
-  if (!wasSoon) await tfStopPlan({ ...order, order: 'kill' });
+  let isSettled = false;
+  const markSettled = (): void => void (isSettled = true);
+  ended.then(markSettled, markSettled);
+  const endedInTime = await condition(() => isSettled, times.kill, {
+    summary: 'waiting for the interrupted plan',
+  });
+  if (!endedInTime) await tfStopPlan({ ...order, order: 'kill' });
   return ended;
 }
 
 /** Follows an operation again after it started despite the cancellation of its workflow. */
 function followAgain(
   { input, times, state }: RunContext,
-  { id, news }: LiveOperation,
-): Promise<OperationEndNews> {
-  const own = workflowInfo().workflowId;
-  const place = state.pin === undefined ? ({ mode: 'local' } as const) : placeOf(state.pin);
+  { id, onUpdate }: LiveOperation,
+): Promise<OperationEndUpdate> {
+  const ownId = workflowInfo().workflowId;
+  const place = state.pin === undefined ? ({ mode: 'local' } as const) : executionPlaceOf(state.pin);
   return followOperation(
-    `${own}/${id.slice(input.object.uid.length + 1)}`,
-    { cluster: input.cluster, parent: own, operation: id, run: input.object.uid, place, times },
-    news,
+    `${ownId}/${id.slice(input.object.uid.length + 1)}`,
+    { cluster: input.cluster, parent: ownId, operation: id, run: input.object.uid, place, times },
+    onUpdate,
   );
 }

@@ -1,17 +1,20 @@
 import { ApplicationFailure, workflowInfo } from '@temporalio/workflow';
-import { childIds, workspaceIdPrefix } from './contract.js';
+import { runChildWorkflowIds, workspaceIdPrefix } from './contract.js';
 import type { TfNotifyInput, TfOperationInput, TfSettleInput, TfTaskStageInput } from './contract.js';
 
 /**
  * Fails the workflow immediately unless it was started by the parent that it claims. This stops manually started
  * workflows from doing anything. Attackers who run their own workflows are rejected by the server instead (T2.6).
  *
- * @throws ApplicationFailure `NotSealed`
+ * @throws ApplicationFailure `PlacementSealRejection`
  */
-function checkOrigin(isOf: (parent: string) => boolean, ownId: string): void {
+function checkOrigin(isExpectedParent: (parent: string) => boolean, ownId: string): void {
   const { workflowId, namespace, parent } = workflowInfo();
   const isOwn =
-    parent !== undefined && parent.namespace === namespace && isOf(parent.workflowId) && workflowId === ownId;
+    parent !== undefined &&
+    parent.namespace === namespace &&
+    isExpectedParent(parent.workflowId) &&
+    workflowId === ownId;
   if (isOwn) return;
   throw ApplicationFailure.nonRetryable(
     'this workflow was not started by its run and did nothing; check who may start workflows in this Temporal namespace',
@@ -23,21 +26,21 @@ const SETTLE = '/settle';
 
 /** An operation's parent must be its run, or the workflow that settles that run. */
 export function checkOperationOrigin({ parent, operation, run }: TfOperationInput): void {
-  const ofRun = parent.endsWith(SETTLE) ? parent.slice(0, -SETTLE.length) : parent;
-  checkOrigin((id) => id === parent, `${ofRun}/${operation.slice(run.length + 1)}`);
+  const runWorkflowId = parent.endsWith(SETTLE) ? parent.slice(0, -SETTLE.length) : parent;
+  checkOrigin((id) => id === parent, `${runWorkflowId}/${operation.slice(run.length + 1)}`);
 }
 
 export function checkTasksOrigin({ parent, stage }: TfTaskStageInput): void {
-  checkOrigin((id) => id === parent, childIds.tasks(parent, stage));
+  checkOrigin((id) => id === parent, runChildWorkflowIds.tasks(parent, stage));
 }
 
 export function checkNotifyOrigin({ parent, event, about }: TfNotifyInput): void {
-  checkOrigin((id) => id === parent, childIds.notify(parent, event, about));
+  checkOrigin((id) => id === parent, runChildWorkflowIds.notify(parent, event, about));
 }
 
 /** A settle workflow's parent must be its workspace. */
 export function checkSettleOrigin({ cluster, workspace, closed }: TfSettleInput): void {
   const { namespace, name, uid } = workspace;
-  const ofWorkspace = `${workspaceIdPrefix(cluster)}${namespace}/${name}/${uid.slice(0, 8)}/`;
-  checkOrigin((id) => id.startsWith(ofWorkspace), childIds.settle(closed.workflowId));
+  const workspacePrefix = `${workspaceIdPrefix(cluster)}${namespace}/${name}/${uid.slice(0, 8)}/`;
+  checkOrigin((id) => id.startsWith(workspacePrefix), runChildWorkflowIds.settle(closed.workflowId));
 }

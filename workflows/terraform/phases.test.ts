@@ -1,30 +1,30 @@
 import { describe, expect, it } from 'vitest';
 import { RUN_PHASES, RUN_STAGES } from '../../api/terraform/schema/run.js';
-import { isEnd } from '../../api/terraform/run-ends.js';
+import { isTerminalRunPhase } from '../../api/terraform/run-ends.js';
 import {
-  afterPlan,
-  asksTasks,
+  nextStepAfterPlan,
+  callsRunTasks,
   cancelEffect,
-  endAt,
-  enter,
-  FIRST,
+  finalRunPosition,
+  enterRunStage,
+  INITIAL_RUN_POSITION,
   stageOfStep,
   stageOfTasks,
-  STAGES,
+  TF_RUN_STAGES,
 } from './phases.js';
-import type { Place, Stage } from './phases.js';
+import type { RunPosition, TfRunStage } from './phases.js';
 
-const walk = (...stages: Stage[]): Place[] => {
-  const places: Place[] = [FIRST];
-  for (const stage of stages) places.push(enter(places.at(-1) ?? FIRST, stage));
+const walk = (...stages: TfRunStage[]): RunPosition[] => {
+  const places: RunPosition[] = [INITIAL_RUN_POSITION];
+  for (const stage of stages) places.push(enterRunStage(places.at(-1) ?? INITIAL_RUN_POSITION, stage));
   return places;
 };
-const at = (stage: Stage): Place => enter(FIRST, stage);
+const at = (stage: TfRunStage): RunPosition => enterRunStage(INITIAL_RUN_POSITION, stage);
 
 describe('phases and stages', () => {
   it('match the CRD [T4.1]', () => {
-    expect([...STAGES]).toEqual([...RUN_STAGES]);
-    expect(RUN_PHASES.filter(isEnd)).toEqual([
+    expect([...TF_RUN_STAGES]).toEqual([...RUN_STAGES]);
+    expect(RUN_PHASES.filter(isTerminalRunPhase)).toEqual([
       'success',
       'planned_and_finished',
       'applied',
@@ -35,7 +35,7 @@ describe('phases and stages', () => {
   });
 
   it('advance in order from the queue to the saved state [T4.1]', () => {
-    const whole = STAGES.slice(1, -1);
+    const whole = TF_RUN_STAGES.slice(1, -1);
     expect(walk(...whole).map(({ stage }) => stage)).toEqual(['pending', ...whole]);
     expect(at('apply_pending').phase).toBe('apply_pending');
     expect(at('planning').phase).toBe('running');
@@ -52,11 +52,11 @@ describe('phases and stages', () => {
   });
 
   it('end only once and keep the last stage reached [T4.1]', () => {
-    const failed = endAt(at('planning'), { phase: 'failed' });
+    const failed = finalRunPosition(at('planning'), { phase: 'failed' });
     expect(failed).toEqual({ phase: 'failed', stage: 'planning' });
-    expect(endAt(failed, { phase: 'applied' })).toBe(failed);
-    expect(enter(failed, 'applying')).toBe(failed);
-    expect(endAt(at('post_plan_run_tasks'), { phase: 'success' }).stage).toBe('completed');
+    expect(finalRunPosition(failed, { phase: 'applied' })).toBe(failed);
+    expect(enterRunStage(failed, 'applying')).toBe(failed);
+    expect(finalRunPosition(at('post_plan_run_tasks'), { phase: 'success' }).stage).toBe('completed');
   });
 
   it("report a plan's fetching step as init", () => {
@@ -87,20 +87,20 @@ describe('a cancel', () => {
     expect(cancelEffect(at('applying'), 'apply')).toBe('needsInterrupt');
     expect(cancelEffect(at('saving_state'), 'apply')).toBe('recorded');
     expect(cancelEffect(at('post_apply_run_tasks'), undefined)).toBe('recorded');
-    expect(cancelEffect(endAt(at('planning'), { phase: 'failed' }), undefined)).toBe('recorded');
+    expect(cancelEffect(finalRunPosition(at('planning'), { phase: 'failed' }), undefined)).toBe('recorded');
   });
 });
 
 it('a plan needs a decision only if there is something to apply [T4.1] [T6.1]', () => {
-  expect(afterPlan('plan_and_apply', true)).toBe('decide');
-  expect(afterPlan('plan_and_apply', false)).toMatchObject({ phase: 'planned_and_finished' });
-  expect(afterPlan('plan_only', true)).toMatchObject({ phase: 'success' });
-  expect(afterPlan('drift_check', true)).toMatchObject({ phase: 'success', reason: 'Drifted' });
-  expect(afterPlan('drift_check', false)).toMatchObject({ phase: 'success', reason: 'NoDrift' });
+  expect(nextStepAfterPlan('plan_and_apply', true)).toBe('decide');
+  expect(nextStepAfterPlan('plan_and_apply', false)).toMatchObject({ phase: 'planned_and_finished' });
+  expect(nextStepAfterPlan('plan_only', true)).toMatchObject({ phase: 'success' });
+  expect(nextStepAfterPlan('drift_check', true)).toMatchObject({ phase: 'success', reason: 'Drifted' });
+  expect(nextStepAfterPlan('drift_check', false)).toMatchObject({ phase: 'success', reason: 'NoDrift' });
 });
 
 it('tasks have their own stages and are not called for drift checks [T4.1]', () => {
-  expect(STAGES).toContain(stageOfTasks('pre_apply'));
-  expect(asksTasks('plan_only')).toBe(true);
-  expect(asksTasks('drift_check')).toBe(false);
+  expect(TF_RUN_STAGES).toContain(stageOfTasks('pre_apply'));
+  expect(callsRunTasks('plan_only')).toBe(true);
+  expect(callsRunTasks('drift_check')).toBe(false);
 });

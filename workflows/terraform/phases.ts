@@ -1,13 +1,13 @@
 /** The phases and stages of a run, and their transitions (T4.1). Pure: no clock and no Temporal calls. */
-import { isEnd } from '../../api/terraform/run-ends.js';
-import type { EndPhase } from '../../api/terraform/run-ends.js';
+import { isTerminalRunPhase } from '../../api/terraform/run-ends.js';
+import type { TerminalRunPhase } from '../../api/terraform/run-ends.js';
 import type { OperationStep } from '../../api/terraform/operation-terms.js';
 import type { RunType, TaskStage } from './contract.js';
 
 /** The non-terminal phases. */
 export type LivePhase = 'pending' | 'running' | 'apply_pending';
 /** The stages in order. */
-export const STAGES = [
+export const TF_RUN_STAGES = [
   'pending',
   'fetching',
   'pre_plan_run_tasks',
@@ -23,18 +23,18 @@ export const STAGES = [
   'post_apply_run_tasks',
   'completed',
 ] as const;
-/** One of {@link STAGES}. */
-export type Stage = (typeof STAGES)[number];
+/** One of {@link TF_RUN_STAGES}. */
+export type TfRunStage = (typeof TF_RUN_STAGES)[number];
 
 /** A run's current phase and stage. */
-export interface Place {
-  phase: LivePhase | EndPhase;
-  stage: Stage;
+export interface RunPosition {
+  phase: LivePhase | TerminalRunPhase;
+  stage: TfRunStage;
 }
 
 /** How a run ends. */
 export interface RunEnd {
-  phase: EndPhase;
+  phase: TerminalRunPhase;
   /** Machine-readable, in CamelCase. */
   reason: string;
   message: string;
@@ -42,10 +42,10 @@ export interface RunEnd {
   isPartial?: true;
 }
 
-export const FIRST: Place = { phase: 'pending', stage: 'pending' };
+export const INITIAL_RUN_POSITION: RunPosition = { phase: 'pending', stage: 'pending' };
 
 /** The stages from which an apply may go back to prepare its directory again, if it cannot reuse the plan's. */
-const AFTER_PLAN_MADE: readonly Stage[] = ['pre_apply_run_tasks', 'restoring_plan'];
+const AFTER_PLAN_MADE: readonly TfRunStage[] = ['pre_apply_run_tasks', 'restoring_plan'];
 
 /**
  * Returns the position after entering a stage. Late updates are ignored: earlier stages, and any stage after the run
@@ -53,38 +53,38 @@ const AFTER_PLAN_MADE: readonly Stage[] = ['pre_apply_run_tasks', 'restoring_pla
  *
  * @returns the same object if nothing changes
  */
-export function enter(place: Place, stage: Stage): Place {
-  if (isEnd(place.phase) || place.stage === stage) return place;
-  const goesBack = STAGES.indexOf(stage) < STAGES.indexOf(place.stage);
-  const isPlanAgain = PLAN_STAGES.includes(stage) && PLAN_STAGES.includes(place.stage);
-  const isPreparing = (stage === 'fetching' || stage === 'init') && AFTER_PLAN_MADE.includes(place.stage);
+export function enterRunStage(position: RunPosition, stage: TfRunStage): RunPosition {
+  if (isTerminalRunPhase(position.phase) || position.stage === stage) return position;
+  const goesBack = TF_RUN_STAGES.indexOf(stage) < TF_RUN_STAGES.indexOf(position.stage);
+  const isPlanAgain = PLAN_STAGES.includes(stage) && PLAN_STAGES.includes(position.stage);
+  const isPreparing = (stage === 'fetching' || stage === 'init') && AFTER_PLAN_MADE.includes(position.stage);
   // An apply prepares its directory in stages that the plan has already passed.
-  const comesBack =
+  const isAllowed =
     AFTER_PLAN_MADE.includes(stage) || stage === 'applying' || stage === 'saving_state' || !goesBack;
-  if (!comesBack && !isPlanAgain && !isPreparing) return place;
+  if (!isAllowed && !isPlanAgain && !isPreparing) return position;
   return { phase: livePhaseOf(stage), stage };
 }
 
-const PLAN_STAGES: readonly Stage[] = ['init', 'planning', 'saving_plan'];
+const PLAN_STAGES: readonly TfRunStage[] = ['init', 'planning', 'saving_plan'];
 
-function livePhaseOf(stage: Stage): LivePhase {
+function livePhaseOf(stage: TfRunStage): LivePhase {
   return stage === 'pending' || stage === 'apply_pending' ? stage : 'running';
 }
 
 /** Returns the final position. `success` moves to `completed`; other phases keep the stage that was reached. */
-export function endAt(place: Place, { phase }: Pick<RunEnd, 'phase'>): Place {
-  if (isEnd(place.phase)) return place;
-  return { phase, stage: phase === 'success' ? 'completed' : place.stage };
+export function finalRunPosition(position: RunPosition, { phase }: Pick<RunEnd, 'phase'>): RunPosition {
+  if (isTerminalRunPhase(position.phase)) return position;
+  return { phase, stage: phase === 'success' ? 'completed' : position.stage };
 }
 
 /** Maps an operation's step to the run's stage. */
-export function stageOfStep(kind: 'plan' | 'apply', step: OperationStep): Stage {
+export function stageOfStep(kind: 'plan' | 'apply', step: OperationStep): TfRunStage {
   // The run has already fetched its inputs, so the plan only unpacks them.
   return kind === 'plan' && step === 'fetching' ? 'init' : step;
 }
 
 /** Maps a task stage to the run's stage. */
-export const stageOfTasks = (stage: TaskStage): Stage => `${stage}_run_tasks`;
+export const stageOfTasks = (stage: TaskStage): TfRunStage => `${stage}_run_tasks`;
 
 /** The effect of canceling a run (T15). */
 export type CancelEffect =
@@ -102,8 +102,11 @@ export type CancelEffect =
  *
  * @param operation the operation in progress, or undefined between operations
  */
-export function cancelEffect({ phase, stage }: Place, operation: 'plan' | 'apply' | undefined): CancelEffect {
-  if (isEnd(phase)) return 'recorded';
+export function cancelEffect(
+  { phase, stage }: RunPosition,
+  operation: 'plan' | 'apply' | undefined,
+): CancelEffect {
+  if (isTerminalRunPhase(phase)) return 'recorded';
   switch (stage) {
     case 'applying':
       return 'needsInterrupt';
@@ -126,7 +129,7 @@ export function cancelEffect({ phase, stage }: Place, operation: 'plan' | 'apply
 }
 
 /** Returns how a run ends after a successful plan, or `decide` if the plan needs approval. */
-export function afterPlan(type: RunType, hasChanges: boolean): RunEnd | 'decide' {
+export function nextStepAfterPlan(type: RunType, hasChanges: boolean): RunEnd | 'decide' {
   if (type === 'plan_only')
     return { phase: 'success', reason: 'Planned', message: hasChanges ? 'there are changes' : 'no changes' };
   if (type === 'drift_check')
@@ -139,4 +142,4 @@ export function afterPlan(type: RunType, hasChanges: boolean): RunEnd | 'decide'
 }
 
 /** Run tasks are called for every run except drift checks (T4.1). */
-export const asksTasks = (type: RunType): boolean => type !== 'drift_check';
+export const callsRunTasks = (type: RunType): boolean => type !== 'drift_check';

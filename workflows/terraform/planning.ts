@@ -1,15 +1,15 @@
 import { ActivityFailure, isCancellation } from '@temporalio/workflow';
 import { canonicalJson } from '../../api/core/json.js';
 import { sha256 } from '../../api/core/sha256.js';
-import { doubtedCreations } from '../../api/terraform/plan-facts.js';
+import { findInDoubtCreations } from '../../api/terraform/plan-facts.js';
 import type { PlanFacts } from '../../api/terraform/plan-facts.js';
-import { innermost } from '../core/failure.js';
+import { rootCauseMessage } from '../core/failure.js';
 import { fetchActivities } from './activities.js';
-import type { OperationEndNews } from './contract-activities.js';
+import type { OperationEndUpdate } from './contract-activities.js';
 import { runOperation } from './operations.js';
-import { afterPlan, stageOfStep } from './phases.js';
+import { nextStepAfterPlan, stageOfStep } from './phases.js';
 import type { RunEnd } from './phases.js';
-import { plannedRows } from './resources.js';
+import { buildPlannedRows } from './resources.js';
 import { cancelledEnd, failedEnd, pinOf } from './run-context.js';
 import type { RunContext } from './run-context.js';
 
@@ -27,21 +27,21 @@ export async function fetchInputs(run: RunContext): Promise<RunEnd | undefined> 
   } catch (error) {
     if (isCancellation(error)) return cancelledEnd(run);
     if (!(error instanceof ActivityFailure)) throw error;
-    return failedEnd({ reason: 'FetchFailed', message: innermost(error) });
+    return failedEnd({ reason: 'FetchFailed', message: rootCauseMessage(error) });
   }
 }
 
 /** Runs the plan, and retries it if its runner is proven dead. */
-export async function makePlan(run: RunContext): Promise<RunEnd | undefined> {
+export async function runPlanWithRetries(run: RunContext): Promise<RunEnd | undefined> {
   run.status.enter('init');
   run.notify('task_planning');
   for (let n = 1; n <= MAX_PLANS; n += 1) {
-    const end = await runOperation(run, { kind: 'plan', n }, (news) => {
-      if (news.step !== undefined) run.status.enter(stageOfStep('plan', news.step));
-      if (news.host !== undefined) run.status.progress({ host: news.host });
+    const end = await runOperation(run, { kind: 'plan', n }, (update) => {
+      if (update.step !== undefined) run.status.enter(stageOfStep('plan', update.step));
+      if (update.host !== undefined) run.status.progress({ host: update.host });
     });
     if (run.isCancelled()) return cancelledEnd(run);
-    const next = judgeEnd(run, end);
+    const next = evaluatePlanEnd(run, end);
     if (next !== 'again') return next;
     run.status.note({
       key: `plan-lost-${n}`,
@@ -57,7 +57,7 @@ export async function makePlan(run: RunContext): Promise<RunEnd | undefined> {
 }
 
 /** Records a plan's result. Returns undefined if the run continues. */
-function judgeEnd(run: RunContext, end: OperationEndNews): RunEnd | undefined | 'again' {
+function evaluatePlanEnd(run: RunContext, end: OperationEndUpdate): RunEnd | undefined | 'again' {
   const { verdict, engine } = end;
   if (engine !== undefined) run.status.progress({ engineVersion: `${engine.name} ${engine.version}` });
   if (verdict.kind === 'revoked') return 'again';
@@ -76,15 +76,15 @@ function judgeEnd(run: RunContext, end: OperationEndNews): RunEnd | undefined | 
         return failedEnd({ reason: 'PlanNotSaved', message: 'the plan is not in the store' });
       run.state.plan = {
         ...plan,
-        inDoubtCreated: doubtedCreations(plan.facts, pinOf(run).inDoubt ?? []),
+        inDoubtCreated: findInDoubtCreations(plan.facts, pinOf(run).inDoubt ?? []),
       };
-      showPlan(run, plan);
+      publishPlan(run, plan);
       return undefined;
     }
   }
 }
 
-function showPlan(run: RunContext, { digest, facts }: { digest: string; facts: PlanFacts }): void {
+function publishPlan(run: RunContext, { digest, facts }: { digest: string; facts: PlanFacts }): void {
   const { add, change, destroy } = facts;
   run.status.set('plan', {
     changesAdd: add,
@@ -92,16 +92,16 @@ function showPlan(run: RunContext, { digest, facts }: { digest: string; facts: P
     changesDestroy: destroy,
     planDigest: digest,
   });
-  run.status.set('resources', plannedRows(facts));
+  run.status.set('resources', buildPlannedRows(facts));
   const { type, knownDrift } = pinOf(run);
   if (type !== 'drift_check') return;
-  const drift = driftOf(facts);
+  const drift = summarizeDrift(facts);
   run.status.set('drift', drift);
   if (drift.hasDrift && drift.digest !== knownDrift) run.notify('drift_detected');
 }
 
 /** Summarizes a drift check. The digest distinguishes new drift from known drift (T13.3). */
-function driftOf({ hasChanges, drifted, driftedCount, outputs }: PlanFacts) {
+function summarizeDrift({ hasChanges, drifted, driftedCount, outputs }: PlanFacts) {
   return {
     hasDrift: hasChanges,
     driftCount: driftedCount,
@@ -112,6 +112,6 @@ function driftOf({ hasChanges, drifted, driftedCount, outputs }: PlanFacts) {
 
 /** Returns how the run ends after its plan, or undefined if there are changes to approve and apply. */
 export function endAfterPlan(run: RunContext): RunEnd | undefined {
-  const next = afterPlan(pinOf(run).type, run.state.plan?.facts.hasChanges ?? false);
+  const next = nextStepAfterPlan(pinOf(run).type, run.state.plan?.facts.hasChanges ?? false);
   return next === 'decide' ? undefined : next;
 }

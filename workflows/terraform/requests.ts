@@ -6,8 +6,8 @@ import type { RequestNotice, RequestOutcome } from './contract.js';
 import type { ConfirmedRequest, RequestContext, TfRunBridgeActivities } from './contract-bridge.js';
 import { cancelRun } from './run-cancel.js';
 import type { RunContext } from './run-context.js';
-import { isEnd } from '../../api/terraform/run-ends.js';
-import { STAGES } from './phases.js';
+import { isTerminalRunPhase } from '../../api/terraform/run-ends.js';
+import { TF_RUN_STAGES } from './phases.js';
 import { overridableTasks, overrideTask } from './run-tasks.js';
 
 const requestUpdate = defineUpdate<RequestOutcome, [RequestNotice]>(REQUEST_UPDATE);
@@ -24,7 +24,7 @@ export function listenForRequests(run: RunContext): void {
     ({ id }) => {
       let outcome = outcomes.get(id);
       if (outcome === undefined) {
-        outcome = CancellationScope.nonCancellable(() => handle(run, id));
+        outcome = CancellationScope.nonCancellable(() => handleRequest(run, id));
         outcomes.set(id, outcome);
       }
       return outcome;
@@ -39,11 +39,11 @@ export function listenForRequests(run: RunContext): void {
   );
 }
 
-async function handle(run: RunContext, id: string): Promise<RequestOutcome> {
+async function handleRequest(run: RunContext, id: string): Promise<RequestOutcome> {
   const { input } = run;
   const { tfConfirmRequest } = bridgeActivities<TfRunBridgeActivities>(input, 'confirm a request');
-  const confirmed = await tfConfirmRequest({ object: input.object, id, context: contextOf(run) });
-  const outcome = act(run, confirmed);
+  const confirmed = await tfConfirmRequest({ object: input.object, id, context: buildRequestContext(run) });
+  const outcome = applyRequest(run, confirmed);
   // The bridge has already reported the requests that it rejected.
   if (confirmed.kind === 'refused') return outcome;
   run.status.note({
@@ -55,8 +55,8 @@ async function handle(run: RunContext, id: string): Promise<RequestOutcome> {
   return outcome;
 }
 
-function contextOf(run: RunContext): RequestContext {
-  const { operation, plan, asking } = run.state;
+function buildRequestContext(run: RunContext): RequestContext {
+  const { operation, plan, pendingApproval } = run.state;
   const overridable = overridableTasks(run);
   return {
     ...run.status.place(),
@@ -69,7 +69,7 @@ function contextOf(run: RunContext): RequestContext {
     }),
     ...(overridable.length > 0 && { overridable }),
     // The stage still shows that the run is waiting, but a decision may have just been made.
-    ...(asking?.decision !== undefined && { phase: 'running' }),
+    ...(pendingApproval?.decision !== undefined && { phase: 'running' }),
   };
 }
 
@@ -77,12 +77,12 @@ const done = (message: string): RequestOutcome => ({ kind: 'done', message });
 const refuse = (reason: string, message: string): RequestOutcome => ({ kind: 'refused', reason, message });
 
 /** Applies a confirmed request to the run's current state, which may have changed during the call to the bridge. */
-function act(run: RunContext, confirmed: ConfirmedRequest): RequestOutcome {
+function applyRequest(run: RunContext, confirmed: ConfirmedRequest): RequestOutcome {
   switch (confirmed.kind) {
     case 'refused':
       return refuse(confirmed.reason, confirmed.message);
     case 'answer':
-      return answer(run, confirmed);
+      return handleAnswer(run, confirmed);
     case 'override': {
       const { task, user } = confirmed;
       return overrideTask(run, confirmed)
@@ -90,9 +90,9 @@ function act(run: RunContext, confirmed: ConfirmedRequest): RequestOutcome {
         : refuse('NotOverridable', `task "${task}" currently has no result that can be overridden`);
     }
     case 'trigger':
-      return switchTrigger(run, confirmed);
+      return toggleTrigger(run, confirmed);
     case 'cancel':
-      return cancel(run, confirmed);
+      return handleCancel(run, confirmed);
     case 'kill':
       if (run.state.operation !== undefined) run.state.operation.interruptedAt ??= new Date().toISOString();
       return done(`${confirmed.user} requested that the engine be killed: ${confirmed.reason}`);
@@ -103,48 +103,55 @@ function act(run: RunContext, confirmed: ConfirmedRequest): RequestOutcome {
   }
 }
 
-function answer(run: RunContext, said: Extract<ConfirmedRequest, { kind: 'answer' }>): RequestOutcome {
-  const { asking } = run.state;
-  const { user, at, comment, permitted } = said;
-  if (asking === undefined || asking.decision !== undefined || run.isCancelled())
+function handleAnswer(
+  run: RunContext,
+  request: Extract<ConfirmedRequest, { kind: 'answer' }>,
+): RequestOutcome {
+  const { pendingApproval } = run.state;
+  const { user, at, comment, permitted } = request;
+  if (pendingApproval === undefined || pendingApproval.decision !== undefined || run.isCancelled())
     return refuse('NotApplyPending', 'the run is no longer waiting for approval');
   const answers = run.status.get('answers') ?? [];
   run.status.set('answers', [
     ...answers,
-    { user, at, answer: said.answer, ...(comment !== undefined && { comment }) },
+    { user, at, answer: request.answer, ...(comment !== undefined && { comment }) },
   ]);
-  if (said.answer === 'reject') {
+  if (request.answer === 'reject') {
     const why = comment === undefined ? '' : `: ${comment}`;
-    asking.decision = { phase: 'cancelled', reason: 'Rejected', message: `rejected by ${user}${why}` };
+    pendingApproval.decision = {
+      phase: 'cancelled',
+      reason: 'Rejected',
+      message: `rejected by ${user}${why}`,
+    };
     return done(`${user} rejected the plan`);
   }
-  if (permitted) asking.decision = 'approved';
+  if (permitted) pendingApproval.decision = 'approved';
   return done(permitted ? `${user} approved the plan` : `${user} approved; more approvals are required`);
 }
 
 /** Takes effect only until the state is saved (T12.3). */
-function switchTrigger(
+function toggleTrigger(
   run: RunContext,
   { name, isOn, user, at }: Extract<ConfirmedRequest, { kind: 'trigger' }>,
 ): RequestOutcome {
   const { stage, phase } = run.status.place();
   const triggers = run.status.get('triggers') ?? [];
-  if (!triggers.some((one) => one.name === name))
+  if (!triggers.some((trigger) => trigger.name === name))
     return refuse('UnknownTrigger', `the run has no trigger "${name}"`);
-  if (isEnd(phase) || STAGES.indexOf(stage) > STAGES.indexOf('saving_state'))
+  if (isTerminalRunPhase(phase) || TF_RUN_STAGES.indexOf(stage) > TF_RUN_STAGES.indexOf('saving_state'))
     return refuse('TooLate', 'the triggers have already fired');
   run.status.set(
     'triggers',
-    triggers.map((one) => {
-      if (one.name !== name) return one;
-      const { temporarilyDisabled: _, disabledBy: __, disabledAt: ___, ...rest } = one;
+    triggers.map((trigger) => {
+      if (trigger.name !== name) return trigger;
+      const { temporarilyDisabled: _, disabledBy: __, disabledAt: ___, ...rest } = trigger;
       return isOn ? rest : { ...rest, temporarilyDisabled: true, disabledBy: user, disabledAt: at };
     }),
   );
   return done(`${user} switched trigger "${name}" ${isOn ? 'on' : 'off'} for this run`);
 }
 
-function cancel(
+function handleCancel(
   run: RunContext,
   { user, interrupt }: Extract<ConfirmedRequest, { kind: 'cancel' }>,
 ): RequestOutcome {

@@ -1,18 +1,18 @@
 /** Pure functions that maintain the status rows of a plan's resources during an apply (T4.4). */
 import type { InDoubt, ResourceMove } from '../../api/terraform/operation-result.js';
-import { shortAddress } from '../../api/terraform/plan-facts.js';
+import { shortenAddress } from '../../api/terraform/plan-facts.js';
 import type { PlanFacts } from '../../api/terraform/plan-facts.js';
 import type { TfRunUpdate } from './contract-updates.js';
 
 /** The resource rows in a run's status. */
-export type Resources = NonNullable<TfRunUpdate['resources']>;
-type Row = Resources['rows'][number];
+export type RunResourceRows = NonNullable<TfRunUpdate['resources']>;
+type Row = RunResourceRows['rows'][number];
 
 /** Returns the rows for a plan that has not been applied yet. */
-export function plannedRows({ resources, resourceCount }: PlanFacts): Resources {
+export function buildPlannedRows({ resources, resourceCount }: PlanFacts): RunResourceRows {
   return {
     rows: resources.map(({ address, action }) => ({
-      resourceAddress: shortAddress(address),
+      resourceAddress: shortenAddress(address),
       action,
       applyStatus: 'pending',
     })),
@@ -21,10 +21,13 @@ export function plannedRows({ resources, resourceCount }: PlanFacts): Resources 
 }
 
 /** Applies the engine's progress to the rows. Rows without a move are unchanged. */
-export function movedRows({ rows, leftOut }: Resources, moves: readonly ResourceMove[]): Resources {
+export function applyMovesToRows(
+  { rows, leftOut }: RunResourceRows,
+  moves: readonly ResourceMove[],
+): RunResourceRows {
   const byAddress = new Map<string, ResourceMove[]>();
   for (const move of moves) {
-    const address = shortAddress(move.address);
+    const address = shortenAddress(move.address);
     byAddress.set(address, [...(byAddress.get(address) ?? []), move]);
   }
   return {
@@ -44,11 +47,11 @@ function statusOf({ action }: Row, moves: readonly ResourceMove[]): Row['applySt
 }
 
 /** Finalizes the rows after an apply. Actions that started but did not finish become `unknown`. */
-export function settledRows(
-  { rows, leftOut }: Resources,
+export function finalizeResourceRows(
+  { rows, leftOut }: RunResourceRows,
   inDoubt: readonly { address: string }[],
-): Resources {
-  const doubted = new Set(inDoubt.map(({ address }) => shortAddress(address)));
+): RunResourceRows {
+  const doubted = new Set(inDoubt.map(({ address }) => shortenAddress(address)));
   return {
     rows: rows.map((row) =>
       row.applyStatus === 'applying' || doubted.has(row.resourceAddress)
@@ -60,5 +63,5 @@ export function settledRows(
 }
 
 /** Reduces in-doubt entries to the fields shown in status. */
-export const briefDoubts = (inDoubt: readonly InDoubt[]): Pick<InDoubt, 'address' | 'action' | 'id'>[] =>
+export const summarizeInDoubt = (inDoubt: readonly InDoubt[]): Pick<InDoubt, 'address' | 'action' | 'id'>[] =>
   inDoubt.map(({ address, action, id }) => ({ address, action, ...(id !== undefined && { id }) }));

@@ -24,7 +24,7 @@ export function cancelRun(
       });
       return { kind: 'done', message: 'the run is being cancelled' };
     case 'needsInterrupt':
-      tellNeedsInterrupt(run);
+      reportCancelNeedsInterrupt(run);
       return {
         kind: 'refused',
         reason: 'CancelNeedsInterrupt',
@@ -45,7 +45,7 @@ const NEEDS_INTERRUPT =
   'the engine is applying, and a cancel does not stop it. To interrupt it and save its state, cancel with interrupt';
 
 /** Emits an Event that explains why a cancellation was not executed. */
-export function tellNeedsInterrupt({ status }: Pick<RunContext, 'status'>): void {
+export function reportCancelNeedsInterrupt({ status }: Pick<RunContext, 'status'>): void {
   status.note({
     key: 'cancel-needs-interrupt',
     type: 'Warning',

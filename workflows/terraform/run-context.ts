@@ -2,9 +2,9 @@ import type { CancellationScope } from '@temporalio/workflow';
 import type { OperationKind, OperationId } from '../../api/terraform/operation-terms.js';
 import type { PlanFacts } from '../../api/terraform/plan-facts.js';
 import type { CancelRecord } from '../core/contract.js';
-import type { QueuedRun, RunEvent, TaskResult, TfRunInput, TfTimes, TROUBLES } from './contract.js';
+import type { QueuedRun, RunEvent, TaskResult, TfRunInput, TfTimes, ATTENTION_REASONS } from './contract.js';
 import type { PinSummary } from './contract-bridge.js';
-import type { OperationNews } from './contract-activities.js';
+import type { OperationUpdate } from './contract-activities.js';
 import type { RunEnd } from './phases.js';
 import type { RunStatus } from './run-status.js';
 
@@ -15,11 +15,11 @@ export interface LiveOperation {
   /** When its engine was asked to stop. */
   interruptedAt?: string;
   /** Receives the operation's progress updates. */
-  news: (news: OperationNews) => void;
+  onUpdate: (news: OperationUpdate) => void;
 }
 
 /** A completed plan. */
-export interface MadePlan {
+export interface CompletedPlan {
   digest: string;
   facts: PlanFacts;
   /** The workspace's in-doubt addresses that this plan creates. */
@@ -39,12 +39,12 @@ export interface RunContext {
   state: RunState;
   isCancelled: () => boolean;
   /** Withdraws a cancellation that arrived too late to take effect. */
-  takeBackCancel: () => void;
+  withdrawCancel: () => void;
   /** Sends an event to its targets. For `attention_required`, `about` names the problem. */
   notify: (event: RunEvent, about?: string) => void;
   /** Problems that need a user's attention. Reminders are emitted until the problem ends. */
-  trouble: {
-    begin: (reason: (typeof TROUBLES)[number], message: string) => void;
+  problems: {
+    begin: (reason: (typeof ATTENTION_REASONS)[number], message: string) => void;
     end: (reason: string) => void;
   };
 }
@@ -54,23 +54,23 @@ export interface RunState {
   /** The workspace has granted the run its turn. */
   isGranted: boolean;
   /** The run has requested a turn. */
-  hasAsked: boolean;
+  hasRequestedTurn: boolean;
   /** The run has released its turn. */
   isReleased: boolean;
   pin: PinSummary | undefined;
   /** The turn in which the run holds the slot. */
   turn: number | undefined;
-  plan: MadePlan | undefined;
+  plan: CompletedPlan | undefined;
   operation: LiveOperation | undefined;
   /** Set while the run waits for approval. */
-  asking: { decision: RunEnd | 'approved' | undefined } | undefined;
+  pendingApproval: { decision: RunEnd | 'approved' | undefined } | undefined;
   /** Results of tasks, by stage and name. */
   tasks: Map<string, TaskResult>;
   /** The names of the overridable mandatory tasks that are blocking the run. */
   overridable: string[];
   cancel: CancelRecord | undefined;
   /** The number of refresh (`look`) signals received. */
-  looks: number;
+  refreshCount: number;
 }
 
 /** Returns the pin of a run that must already be pinned. */

@@ -1,14 +1,14 @@
 import { defineQuery, setCurrentDetails, setHandler } from '@temporalio/workflow';
-import { isGoodEnd } from '../../api/terraform/run-ends.js';
+import { isSuccessfulRunPhase } from '../../api/terraform/run-ends.js';
 import { bridgeActivities } from '../core/bridge-activities.js';
 import type { MirrorEnvelope, SharedBridgeActivities } from '../core/contract.js';
 import { startMirror } from '../core/mirror.js';
 import { now } from '../core/outcome.js';
 import { PROGRESS_QUERY } from './contract.js';
-import type { TfRunInput, Waiting } from './contract.js';
+import type { TfRunInput, WaitingReason } from './contract.js';
 import type { TfRunUpdate } from './contract-updates.js';
-import { endAt, enter, FIRST } from './phases.js';
-import type { Place, RunEnd, Stage } from './phases.js';
+import { finalRunPosition, enterRunStage, INITIAL_RUN_POSITION } from './phases.js';
+import type { RunPosition, RunEnd, TfRunStage } from './phases.js';
 
 /** The `progress` query, which returns the run's own view of its status. */
 const progressQuery = defineQuery<TfRunUpdate>(PROGRESS_QUERY);
@@ -23,33 +23,33 @@ const MAX_NOTES = 50;
 
 /** A run's status inside the workflow, which is mirrored into the object. */
 export interface RunStatus {
-  place: () => Place;
+  place: () => RunPosition;
   /** Enters a stage. An earlier stage is ignored. */
-  enter: (stage: Stage) => void;
+  enter: (stage: TfRunStage) => void;
   /** Sets or clears the reason why the run is blocked on a user or another system. */
-  waits: (waiting: Waiting | undefined) => void;
-  waitsFor: () => string | undefined;
+  setWaiting: (waiting: WaitingReason | undefined) => void;
+  waitingReason: () => string | undefined;
   /** Merges fields into the run's overall progress. */
   progress: (part: Partial<Progress>) => void;
   get: <S extends Section>(section: S) => TfRunUpdate[S];
   set: <S extends Section>(section: S, value: NonNullable<TfRunUpdate[S]>) => void;
   note: (note: RunNote) => void;
   /** Runs `work` while no status update is in flight. */
-  alone: <T>(work: () => Promise<T>) => Promise<T>;
+  withMirrorPaused: <T>(work: () => Promise<T>) => Promise<T>;
   /** Writes the final status, including every section that may not have been mirrored yet. */
   finish: (end: RunEnd) => Promise<void>;
   /** Mirrors the final notification deliveries, if they have changed. */
-  tellLast: () => Promise<void>;
+  mirrorFinalDeliveries: () => Promise<void>;
 }
 
 /** Starts mirroring a run's status. Call it before the first await, in a non-cancelable scope. */
-export function openStatus(input: TfRunInput): RunStatus {
+export function openRunStatus(input: TfRunInput): RunStatus {
   const { object } = input;
   const bridge = bridgeActivities<
     SharedBridgeActivities<MirrorEnvelope<TfRunUpdate>, MirrorEnvelope<TfRunUpdate>>
   >(input, 'status');
-  let place = FIRST;
-  const whole: TfRunUpdate & { progress: Progress } = { progress: { ...place, startTime: now() } };
+  let place = INITIAL_RUN_POSITION;
+  const fullStatus: TfRunUpdate & { progress: Progress } = { progress: { ...place, startTime: now() } };
   const changed = new Set<Section | 'progress'>(['progress']);
   let notes: RunNote[] = [];
   let sequence = 0;
@@ -63,7 +63,7 @@ export function openStatus(input: TfRunInput): RunStatus {
     collect: () => {
       if (changed.size === 0 && notes.length === 0) return undefined;
       const update = {
-        ...Object.fromEntries([...changed].map((section) => [section, whole[section]])),
+        ...Object.fromEntries([...changed].map((section) => [section, fullStatus[section]])),
         ...(notes.length > 0 && { events: notes }),
       };
       changed.clear();
@@ -75,15 +75,15 @@ export function openStatus(input: TfRunInput): RunStatus {
     },
   });
   mirror.touch();
-  setHandler(progressQuery, () => whole);
+  setHandler(progressQuery, () => fullStatus);
 
   const touch = (section: Section | 'progress'): void => {
     changed.add(section);
     mirror.touch();
   };
   function progress(part: Partial<Progress>): void {
-    whole.progress = { ...whole.progress, ...part };
-    setCurrentDetails(describe(whole.progress));
+    fullStatus.progress = { ...fullStatus.progress, ...part };
+    setCurrentDetails(describe(fullStatus.progress));
     touch('progress');
   }
   const note = (next: RunNote): void => {
@@ -95,12 +95,12 @@ export function openStatus(input: TfRunInput): RunStatus {
   return {
     place: () => place,
     enter: (stage) => {
-      const next = enter(place, stage);
+      const next = enterRunStage(place, stage);
       if (next === place) return;
-      const isNews = next.phase !== place.phase;
+      const isNewPhase = next.phase !== place.phase;
       place = next;
       progress(place);
-      if (isNews)
+      if (isNewPhase)
         note({
           key: `phase-${place.phase}-${stage}`,
           type: 'Normal',
@@ -108,11 +108,11 @@ export function openStatus(input: TfRunInput): RunStatus {
           message: `the run is ${place.phase} (${stage})`,
         });
     },
-    waits: (waiting) => {
-      const { waiting: known, ...rest } = whole.progress;
+    setWaiting: (waiting) => {
+      const { waiting: known, ...rest } = fullStatus.progress;
       if (waiting === undefined) {
         if (known === undefined) return;
-        whole.progress = rest;
+        fullStatus.progress = rest;
         progress({});
         return;
       }
@@ -121,21 +121,21 @@ export function openStatus(input: TfRunInput): RunStatus {
       const { reason, message } = waiting;
       progress({ waiting: { reason, message, since } });
     },
-    waitsFor: () => whole.progress.waiting?.reason,
+    waitingReason: () => fullStatus.progress.waiting?.reason,
     progress,
-    get: (section) => whole[section],
+    get: (section) => fullStatus[section],
     set: (section, value) => {
-      Object.assign(whole, { [section]: value });
+      Object.assign(fullStatus, { [section]: value });
       touch(section);
     },
     note,
-    alone: mirror.alone,
+    withMirrorPaused: mirror.runExclusive,
     finish: async (end) => {
       const { phase, reason, message, isPartial } = end;
       mirror.close();
-      place = endAt(place, end);
-      const { waiting: _, ...rest } = whole.progress;
-      whole.progress = {
+      place = finalRunPosition(place, end);
+      const { waiting: _, ...rest } = fullStatus.progress;
+      fullStatus.progress = {
         ...rest,
         ...place,
         reason,
@@ -143,13 +143,18 @@ export function openStatus(input: TfRunInput): RunStatus {
         completionTime: now(),
         ...(isPartial === true && { partial: true }),
       };
-      setCurrentDetails(describe(whole.progress));
-      note({ key: `end-${phase}`, type: isGoodEnd(phase) ? 'Normal' : 'Warning', reason, message });
+      setCurrentDetails(describe(fullStatus.progress));
+      note({
+        key: `end-${phase}`,
+        type: isSuccessfulRunPhase(phase) ? 'Normal' : 'Warning',
+        reason,
+        message,
+      });
       changed.clear();
-      await bridge.finish(envelope({ ...whole, events: notes }));
+      await bridge.finish(envelope({ ...fullStatus, events: notes }));
     },
-    tellLast: async () => {
-      const { notifications } = whole;
+    mirrorFinalDeliveries: async () => {
+      const { notifications } = fullStatus;
       if (notifications !== undefined && changed.has('notifications'))
         await bridge.mirror(envelope({ notifications }));
     },
@@ -157,7 +162,7 @@ export function openStatus(input: TfRunInput): RunStatus {
 }
 
 /** Returns the Event reason for a phase. */
-const reasonOf = ({ phase }: Place): string =>
+const reasonOf = ({ phase }: RunPosition): string =>
   phase === 'pending' ? 'Pending' : phase === 'apply_pending' ? 'ApplyPending' : 'Running';
 
 /** The run's details in the Temporal Web UI. They add nothing to the history. */

@@ -8,38 +8,38 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import { WorkflowExecutionAlreadyStartedError } from '@temporalio/common';
-import { cutSummary } from '../core/text.js';
+import { truncateSummary } from '../core/text.js';
 import { serverActivities } from './activities.js';
-import { childIds, TF_WORKFLOWS } from './contract.js';
+import { runChildWorkflowIds, TF_WORKFLOWS } from './contract.js';
 import type { TaskResult, TaskStage, TfTaskStageInput } from './contract.js';
 import type { PinnedTask } from './contract-bridge.js';
-import { asksTasks, stageOfTasks } from './phases.js';
+import { callsRunTasks, stageOfTasks } from './phases.js';
 import type { RunEnd } from './phases.js';
 import { cancelledEnd, failedEnd, pinOf } from './run-context.js';
 import type { RunContext } from './run-context.js';
-import { awaitTasks, isFinal } from './task-stage.js';
+import { awaitTaskResults, isTaskFinal } from './task-stage.js';
 import type { tfTaskStage } from './task-stage.js';
 
 /** Calls the tasks of a stage. The run continues only if all mandatory tasks pass (T10.6). */
-export async function askTasks(run: RunContext, stage: TaskStage): Promise<RunEnd | undefined> {
+export async function callStageTasks(run: RunContext, stage: TaskStage): Promise<RunEnd | undefined> {
   const tasks = tasksOf(run, stage);
   if (tasks.length === 0) return undefined;
   run.status.enter(stageOfTasks(stage));
-  const results = await resultsOf(run, stage, tasks);
-  showTasks(run, results);
+  const results = await runTaskStage(run, stage, tasks);
+  recordTaskResults(run, results);
   if (run.isCancelled()) return cancelledEnd(run);
   return stage === 'post_apply' ? undefined : awaitOverrides(run, stage, tasks);
 }
 
 function tasksOf(run: RunContext, stage: TaskStage): PinnedTask[] {
   const { tasks, type } = pinOf(run);
-  return asksTasks(type) ? tasks.filter(({ stages }) => stages.includes(stage)) : [];
+  return callsRunTasks(type) ? tasks.filter(({ stages }) => stages.includes(stage)) : [];
 }
 
 const keyOf = ({ stage, name }: Pick<TaskResult, 'stage' | 'name'>): string => `${stage}/${name}`;
 
 /** Records task results. An overridden result stays overridden. */
-function showTasks({ state, status }: RunContext, results: readonly TaskResult[]): void {
+function recordTaskResults({ state, status }: RunContext, results: readonly TaskResult[]): void {
   for (const result of results) {
     const known = state.tasks.get(keyOf(result));
     if (known?.overrideBy !== undefined) continue;
@@ -49,13 +49,13 @@ function showTasks({ state, status }: RunContext, results: readonly TaskResult[]
 }
 
 /** Displays the reported progress of unfinished tasks. It never drives a decision, because anyone can send a signal. */
-export function hintTasks({ state, status }: RunContext, said: readonly TaskResult[]): void {
+export function previewTaskResults({ state, status }: RunContext, reported: readonly TaskResult[]): void {
   const own = [...state.tasks.values()];
-  const isKnown = (hint: TaskResult): boolean => own.some((one) => keyOf(one) === keyOf(hint));
-  status.set('tasks', [...own, ...said.filter((hint) => !isKnown(hint) && !isFinal(hint))]);
+  const isKnown = (hint: TaskResult): boolean => own.some((result) => keyOf(result) === keyOf(hint));
+  status.set('tasks', [...own, ...reported.filter((hint) => !isKnown(hint) && !isTaskFinal(hint))]);
 }
 
-async function resultsOf(run: RunContext, stage: TaskStage, tasks: PinnedTask[]): Promise<TaskResult[]> {
+async function runTaskStage(run: RunContext, stage: TaskStage, tasks: PinnedTask[]): Promise<TaskResult[]> {
   const { input, times, forward } = run;
   const own = workflowInfo().workflowId;
   const task: TfTaskStageInput = {
@@ -76,10 +76,10 @@ async function resultsOf(run: RunContext, stage: TaskStage, tasks: PinnedTask[])
   try {
     const child = await scope.run(() =>
       startChild<typeof tfTaskStage>(TF_WORKFLOWS.taskStage, {
-        workflowId: childIds.tasks(own, stage),
+        workflowId: runChildWorkflowIds.tasks(own, stage),
         args: [task],
         parentClosePolicy: ParentClosePolicy.ABANDON,
-        staticSummary: cutSummary(`${stage}: ${tasks.map(({ name }) => name).join(', ')}`),
+        staticSummary: truncateSummary(`${stage}: ${tasks.map(({ name }) => name).join(', ')}`),
       }),
     );
     return await scope.run(() => child.result());
@@ -91,14 +91,21 @@ async function resultsOf(run: RunContext, stage: TaskStage, tasks: PinnedTask[])
   if (run.isCancelled())
     return serverActivities(input, 'cancel tasks').tfCancelTasks({ run: input.object.uid, stage });
   // After a reset, the tasks have already been called, and the server has their results.
-  return awaitTasks(task, { looks: () => run.state.looks, tell: (results) => hintTasks(run, results) });
+  return awaitTaskResults(task, {
+    refreshCount: () => run.state.refreshCount,
+    onResults: (results) => previewTaskResults(run, results),
+  });
 }
 
 const isPassed = ({ status }: TaskResult): boolean =>
   status === 'passed' || status === 'skipped' || status === 'overridden';
 
 /** Returns the mandatory tasks of a stage that did not pass, including those without a result. */
-function notPassed({ state }: RunContext, stage: TaskStage, tasks: readonly PinnedTask[]): PinnedTask[] {
+function findBlockingTasks(
+  { state }: RunContext,
+  stage: TaskStage,
+  tasks: readonly PinnedTask[],
+): PinnedTask[] {
   return tasks.filter(({ name, enforcementLevel }) => {
     const result = state.tasks.get(keyOf({ stage, name }));
     return enforcementLevel === 'mandatory' && (result === undefined || !isPassed(result));
@@ -111,31 +118,32 @@ async function awaitOverrides(
   tasks: readonly PinnedTask[],
 ): Promise<RunEnd | undefined> {
   const { status, times, state } = run;
-  const open = (): PinnedTask[] => notPassed(run, stage, tasks);
+  const open = (): PinnedTask[] => findBlockingTasks(run, stage, tasks);
   const failed = open();
   if (failed.length === 0) return undefined;
-  const end = (): RunEnd => failedEnd({ reason: 'RunTaskFailed', message: describe(run, stage, open()) });
+  const end = (): RunEnd =>
+    failedEnd({ reason: 'RunTaskFailed', message: describeFailedTasks(run, stage, open()) });
   if (!failed.every(({ overridable }) => overridable)) return end();
-  status.waits({
+  status.setWaiting({
     reason: 'RunTaskFailed',
-    message: `${describe(run, stage, failed)}; a user may override this until ${new Date(Date.now() + times.override).toISOString()}`,
+    message: `${describeFailedTasks(run, stage, failed)}; a user may override this until ${new Date(Date.now() + times.override).toISOString()}`,
   });
   state.overridable = failed.map(({ name }) => name);
   await condition(() => open().length === 0 || run.isCancelled(), times.override, {
     summary: 'waiting for an override',
   });
   state.overridable = [];
-  status.waits(undefined);
+  status.setWaiting(undefined);
   if (open().length === 0) return undefined;
   return run.isCancelled() ? cancelledEnd(run) : end();
 }
 
-function describe({ state }: RunContext, stage: TaskStage, tasks: readonly PinnedTask[]): string {
-  const words = tasks.map(({ name }) => {
+function describeFailedTasks({ state }: RunContext, stage: TaskStage, tasks: readonly PinnedTask[]): string {
+  const descriptions = tasks.map(({ name }) => {
     const { status = 'no result', message } = state.tasks.get(keyOf({ stage, name })) ?? {};
     return `"${name}" (${status}${message === undefined ? '' : `: ${message}`})`;
   });
-  return `${words.length === 1 ? 'the mandatory task' : 'the mandatory tasks'} ${words.join(', ')} of ${stage} did not pass`;
+  return `${descriptions.length === 1 ? 'the mandatory task' : 'the mandatory tasks'} ${descriptions.join(', ')} of ${stage} did not pass`;
 }
 
 /**
@@ -143,13 +151,13 @@ function describe({ state }: RunContext, stage: TaskStage, tasks: readonly Pinne
  * task, it records who acknowledged the result.
  */
 export function overridableTasks({ state }: RunContext): string[] {
-  const hints = new Set(
+  const advisoryNames = new Set(
     (state.pin?.tasks ?? []).flatMap(({ name, enforcementLevel }) =>
       enforcementLevel === 'advisory' ? [name] : [],
     ),
   );
   const advisory = [...state.tasks.values()].filter(
-    (result) => hints.has(result.name) && isFinal(result) && !isPassed(result),
+    (result) => advisoryNames.has(result.name) && isTaskFinal(result) && !isPassed(result),
   );
   return [...new Set([...state.overridable, ...advisory.map(({ name }) => name)])];
 }
@@ -165,7 +173,7 @@ export function overrideTask(
 ): boolean {
   if (!overridableTasks(run).includes(task)) return false;
   for (const [key, result] of run.state.tasks) {
-    if (result.name !== task || !isFinal(result) || isPassed(result)) continue;
+    if (result.name !== task || !isTaskFinal(result) || isPassed(result)) continue;
     run.state.tasks.set(key, { ...result, status: 'overridden', overrideBy: user, overrideAt: at });
   }
   run.status.set('tasks', [...run.state.tasks.values()]);

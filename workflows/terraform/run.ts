@@ -11,23 +11,23 @@ import {
 } from '@temporalio/workflow';
 import { listenForCancel } from '../core/cancel.js';
 import { SIGNALS } from '../core/contract.js';
-import { innermost } from '../core/failure.js';
+import { rootCauseMessage } from '../core/failure.js';
 import { applyPlan } from './applying.js';
 import { TF_SIGNALS, TF_TIMES } from './contract.js';
 import type { TfRunInput, TfRunResult } from './contract.js';
-import type { OperationTold } from './contract-activities.js';
-import { decide } from './deciding.js';
+import type { OperationReport } from './contract-activities.js';
+import { awaitPlanApproval } from './deciding.js';
 import { endRun } from './ending.js';
-import { areTaskResults, isTold, isWaiting } from './hints.js';
-import { createNotices, createTrouble } from './notices.js';
-import type { Notices } from './notices.js';
-import { endAfterPlan, fetchInputs, makePlan } from './planning.js';
+import { areTaskResults, isOperationReport, isWaitingReason } from './hints.js';
+import { createRunNotifier, createProblemReporter } from './notices.js';
+import type { RunNotifier } from './notices.js';
+import { endAfterPlan, fetchInputs, runPlanWithRetries } from './planning.js';
 import { listenForRequests } from './requests.js';
-import { cancelRun, tellNeedsInterrupt } from './run-cancel.js';
+import { cancelRun, reportCancelNeedsInterrupt } from './run-cancel.js';
 import { failedEnd } from './run-context.js';
 import type { RunContext, RunState } from './run-context.js';
-import { openStatus } from './run-status.js';
-import { askTasks, hintTasks } from './run-tasks.js';
+import { openRunStatus } from './run-status.js';
+import { callStageTasks, previewTaskResults } from './run-tasks.js';
 import { leaveQueue, takeTurn } from './turn.js';
 import type { RunEnd } from './phases.js';
 
@@ -38,13 +38,13 @@ import type { RunEnd } from './phases.js';
 export async function tfRun(input: TfRunInput): Promise<TfRunResult> {
   const root = CancellationScope.current();
   return CancellationScope.nonCancellable(async () => {
-    const { run, notices } = openRun(input, root);
-    const end = await carryOut(run);
+    const { run, notices: notifier } = openRun(input, root);
+    const end = await executeRun(run);
     await endRun(run, end);
-    await notices.begun();
-    if (patched(SHOWS_LAST)) {
-      await notices.told();
-      await run.status.tellLast();
+    await notifier.allStarted();
+    if (patched(PATCH_FINAL_DELIVERIES)) {
+      await notifier.allFinished();
+      await run.status.mirrorFinalDeliveries();
     }
     await condition(allHandlersFinished);
     const { phase, reason, message } = end;
@@ -53,7 +53,7 @@ export async function tfRun(input: TfRunInput): Promise<TfRunResult> {
 }
 
 /** Patch: status also shows the final deliveries. Runs from earlier builds end before those are known. */
-const SHOWS_LAST = 'shows-last-deliveries';
+const PATCH_FINAL_DELIVERIES = 'shows-last-deliveries';
 
 type Step = (run: RunContext) => Promise<RunEnd | undefined> | RunEnd | undefined;
 
@@ -61,20 +61,20 @@ type Step = (run: RunContext) => Promise<RunEnd | undefined> | RunEnd | undefine
 const STEPS: readonly Step[] = [
   takeTurn,
   fetchInputs,
-  (run) => askTasks(run, 'pre_plan'),
-  makePlan,
-  (run) => askTasks(run, 'post_plan'),
+  (run) => callStageTasks(run, 'pre_plan'),
+  runPlanWithRetries,
+  (run) => callStageTasks(run, 'post_plan'),
   endAfterPlan,
-  decide,
-  (run) => askTasks(run, 'pre_apply'),
+  awaitPlanApproval,
+  (run) => callStageTasks(run, 'pre_apply'),
 ];
 
 /** Returns a machine-readable reason for an activity failure. */
-function typeOf({ cause }: ActivityFailure): string {
+function failureReason({ cause }: ActivityFailure): string {
   return cause instanceof ApplicationFailure ? (cause.type ?? 'ActivityFailed') : 'ActivityFailed';
 }
 
-async function carryOut(run: RunContext): Promise<RunEnd> {
+async function executeRun(run: RunContext): Promise<RunEnd> {
   try {
     for (const step of STEPS) {
       const end = await step(run);
@@ -83,31 +83,31 @@ async function carryOut(run: RunContext): Promise<RunEnd> {
   } catch (error) {
     // A permanent rejection, for example because the server no longer knows the run.
     if (!(error instanceof ActivityFailure) || run.state.pin === undefined) throw error;
-    return failedEnd({ reason: typeOf(error), message: innermost(error) });
+    return failedEnd({ reason: failureReason(error), message: rootCauseMessage(error) });
   }
   return applyPlan(run);
 }
 
 /** Sets up a run's context, status and handlers. Must be called before the first await. */
-function openRun(input: TfRunInput, root: CancellationScope): { run: RunContext; notices: Notices } {
+function openRun(input: TfRunInput, root: CancellationScope): { run: RunContext; notices: RunNotifier } {
   const { object, type, isReconcile, createdAt } = input;
   const { workflowId } = workflowInfo();
   const state: RunState = {
     isGranted: false,
-    hasAsked: false,
+    hasRequestedTurn: false,
     isReleased: false,
     pin: undefined,
     turn: undefined,
     plan: undefined,
     operation: undefined,
-    asking: undefined,
+    pendingApproval: undefined,
     tasks: new Map(),
     overridable: [],
     cancel: undefined,
-    looks: 0,
+    refreshCount: 0,
   };
-  const status = openStatus(input);
-  const notices = createNotices(input, { status, pin: () => state.pin });
+  const status = openRunStatus(input);
+  const notifier = createRunNotifier(input, { status, pin: () => state.pin });
   const times = { ...TF_TIMES, ...input.times };
   const run: RunContext = {
     input,
@@ -117,54 +117,59 @@ function openRun(input: TfRunInput, root: CancellationScope): { run: RunContext;
     forward: new CancellationScope(),
     state,
     isCancelled: () => state.cancel !== undefined,
-    takeBackCancel: () => {
+    withdrawCancel: () => {
       state.cancel = undefined;
-      tellNeedsInterrupt(run);
+      reportCancelNeedsInterrupt(run);
     },
-    notify: notices.notify,
-    trouble: createTrouble(times, { status, notify: notices.notify }),
+    notify: notifier.notify,
+    problems: createProblemReporter(times, { status, notify: notifier.notify }),
   };
-  listen(run);
+  listenForSignals(run);
   listenForRequests(run);
   listenForCancel(root, ({ record }) => {
     if (record !== undefined) cancelRun(run, record);
   });
-  return { run, notices };
+  return { run, notices: notifier };
 }
 
 /**
  * Registers the signal handlers. Anyone with access to Temporal can send signals, so they only wake the run and update
  * its displayed progress. They never drive a decision.
  */
-function listen(run: RunContext): void {
+function listenForSignals(run: RunContext): void {
   const { state, status } = run;
   setHandler(defineSignal(SIGNALS.look), () => {
-    state.looks += 1;
+    state.refreshCount += 1;
   });
   setHandler(defineSignal(TF_SIGNALS.granted), async () => {
     state.isGranted = true;
     // The workspace's workflow was unavailable when the run reported its release.
     if (state.isReleased) await CancellationScope.nonCancellable(() => leaveQueue(run));
   });
-  setHandler(defineSignal<[unknown]>(TF_SIGNALS.locked), (said) => {
-    if (isWaiting(said) && !state.isGranted) status.waits({ reason: said.reason, message: said.message });
+  setHandler(defineSignal<[unknown]>(TF_SIGNALS.locked), (payload) => {
+    if (isWaitingReason(payload) && !state.isGranted)
+      status.setWaiting({ reason: payload.reason, message: payload.message });
   });
-  setHandler(defineSignal<[unknown]>(TF_SIGNALS.operation), (said) => {
-    if (isTold(said) && said.operation === state.operation?.id) takeTold(run, said);
+  setHandler(defineSignal<[unknown]>(TF_SIGNALS.operation), (payload) => {
+    if (isOperationReport(payload) && payload.operation === state.operation?.id)
+      handleOperationReport(run, payload);
   });
-  setHandler(defineSignal<[unknown]>(TF_SIGNALS.tasks), (said) => {
-    if (areTaskResults(said) && state.pin !== undefined) hintTasks(run, said);
+  setHandler(defineSignal<[unknown]>(TF_SIGNALS.tasks), (payload) => {
+    if (areTaskResults(payload) && state.pin !== undefined) previewTaskResults(run, payload);
   });
 }
 
-function takeTold({ state, status, trouble }: RunContext, { news, waiting }: OperationTold): void {
-  if (news !== undefined) state.operation?.news(news);
+function handleOperationReport(
+  { state, status, problems }: RunContext,
+  { news, waiting }: OperationReport,
+): void {
+  if (news !== undefined) state.operation?.onUpdate(news);
   if (waiting?.reason === 'HostSilent') {
-    trouble.begin('HostSilent', waiting.message);
+    problems.begin('HostSilent', waiting.message);
     return;
   }
-  trouble.end('HostSilent');
+  problems.end('HostSilent');
   // Keep the run's own waiting reason for an engine that does not exit.
-  if (waiting !== undefined) status.waits(waiting);
-  else if (['HostFull', 'NoHost'].includes(status.waitsFor() ?? '')) status.waits(undefined);
+  if (waiting !== undefined) status.setWaiting(waiting);
+  else if (['HostFull', 'NoHost'].includes(status.waitingReason() ?? '')) status.setWaiting(undefined);
 }

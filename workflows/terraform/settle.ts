@@ -1,10 +1,10 @@
 import { CancellationScope, workflowInfo } from '@temporalio/workflow';
 import { operationId } from '../../api/terraform/operation-terms.js';
 import { recordActivities, serverActivities } from './activities.js';
-import { briefDoubts } from './resources.js';
-import { giveBack } from './turn.js';
+import { summarizeInDoubt } from './resources.js';
+import { releaseWorkspaceSlot } from './turn.js';
 import type { ClosedRun, TfOperationInput, TfSettleInput, TfSettleResult } from './contract.js';
-import type { OperationEndNews } from './contract-activities.js';
+import type { OperationEndUpdate } from './contract-activities.js';
 import { checkSettleOrigin } from './origin.js';
 import { followOperation, followRecord } from './follow.js';
 
@@ -18,23 +18,26 @@ const MAX_PLANS = 3;
 export async function tfSettle(input: TfSettleInput): Promise<TfSettleResult> {
   checkSettleOrigin(input);
   return CancellationScope.nonCancellable(async () => {
-    const applied = await endOf(input, operationId(input.closed.run, { kind: 'apply' }));
+    const applied = await settleOperation(input, operationId(input.closed.run, { kind: 'apply' }));
     for (let n = 1; n <= MAX_PLANS; n += 1) {
-      const end = await endOf(input, operationId(input.closed.run, { kind: 'plan', n }));
+      const end = await settleOperation(input, operationId(input.closed.run, { kind: 'plan', n }));
       if (end === undefined) break;
     }
     if (input.turn !== undefined) {
-      await giveBack({ cluster: input.cluster, run: input.closed.run, turn: input.turn });
+      await releaseWorkspaceSlot({ cluster: input.cluster, run: input.closed.run, turn: input.turn });
     }
-    return judge(input, applied);
+    return buildSettleResult(input, applied);
   });
 }
 
 /** Returns how an operation ended, or undefined if it did not start and never will. */
-async function endOf(input: TfSettleInput, operation: string): Promise<OperationEndNews | undefined> {
+async function settleOperation(
+  input: TfSettleInput,
+  operation: string,
+): Promise<OperationEndUpdate | undefined> {
   const { cluster, closed, times, place } = input;
   const { run } = closed;
-  const reason = `its run was ${wordOf(closed)}`;
+  const reason = `its run was ${describeClosure(closed)}`;
   const { tfRevoke } = serverActivities(input, `revoke ${operation}`);
   if ((await tfRevoke({ run, operation, reason })).kind === 'revoked') return undefined;
   const task: TfOperationInput = {
@@ -55,7 +58,7 @@ async function endOf(input: TfSettleInput, operation: string): Promise<Operation
     : followOperation(`${closed.workflowId}/${operation.slice(run.length + 1)}`, task, ignore);
 }
 
-function wordOf({ how }: ClosedRun): string {
+function describeClosure({ how }: ClosedRun): string {
   switch (how) {
     case 'terminated':
       return 'terminated';
@@ -68,14 +71,17 @@ function wordOf({ how }: ClosedRun): string {
   }
 }
 
-function judge({ closed, former }: TfSettleInput, apply: OperationEndNews | undefined): TfSettleResult {
-  const isBegun = apply?.verdict.kind === 'apply';
+function buildSettleResult(
+  { closed, former }: TfSettleInput,
+  apply: OperationEndUpdate | undefined,
+): TfSettleResult {
+  const hasStarted = apply?.verdict.kind === 'apply';
   // A re-created workspace starts without a state, so it does not include this run's changes.
-  const isReplaced = former !== undefined && isBegun;
+  const isReplaced = former !== undefined && hasStarted;
   const reason = isReplaced ? 'WorkspaceReplaced' : closed.how === 'lost' ? 'RunLost' : 'RunTerminated';
   const what = isReplaced
-    ? `the workspace was deleted and re-created during the run: the changes are in the state of the former workspace, uid ${former.uid}, which drover-server keeps; adopt it with "drover tf adopt"; the run's workflow was ${wordOf(closed)}`
-    : `the run's workflow was ${wordOf(closed)}`;
+    ? `the workspace was deleted and re-created during the run: the changes are in the state of the former workspace, uid ${former.uid}, which drover-server keeps; adopt it with "drover tf adopt"; the run's workflow was ${describeClosure(closed)}`
+    : `the run's workflow was ${describeClosure(closed)}`;
   if (apply === undefined || apply.verdict.kind !== 'apply')
     return { phase: 'failed', reason, message: `${what}; nothing was applied` };
   const { verdict } = apply.verdict;
@@ -85,7 +91,7 @@ function judge({ closed, former }: TfSettleInput, apply: OperationEndNews | unde
         phase: 'apply_unknown',
         reason: isReplaced ? reason : verdict.reason,
         message: `${what}; ${verdict.message}`,
-        inDoubt: briefDoubts(apply.inDoubt),
+        inDoubt: summarizeInDoubt(apply.inDoubt),
       };
     case 'applied':
       return {

@@ -9,7 +9,7 @@ import {
 } from '@temporalio/workflow';
 import { taskDigest } from '../../api/terraform/task-digest.js';
 import { SIGNALS } from '../core/contract.js';
-import { outwardActivities, serverActivities, taskActivities } from './activities.js';
+import { outboundCallActivities, serverActivities, taskActivities } from './activities.js';
 import { TF_SIGNALS } from './contract.js';
 import { checkTasksOrigin } from './origin.js';
 import type { TaskResult, TaskStage, TfTaskStageInput, TfTimes } from './contract.js';
@@ -17,7 +17,7 @@ import type { TaskResult, TaskStage, TfTaskStageInput, TfTimes } from './contrac
 const tasksSignal = defineSignal<[TaskResult[]]>(TF_SIGNALS.tasks);
 
 /** Whether a task has reached a final status. */
-export const isFinal = ({ status }: TaskResult): boolean => status !== 'pending' && status !== 'running';
+export const isTaskFinal = ({ status }: TaskResult): boolean => status !== 'pending' && status !== 'running';
 
 /**
  * Calls all tasks of one stage in parallel, and waits for their results. The server decides when a task has timed out
@@ -27,20 +27,20 @@ export async function tfTaskStage(input: TfTaskStageInput): Promise<TaskResult[]
   checkTasksOrigin(input);
   const { run, stage, tasks } = input;
   const parent = getExternalWorkflowHandle(input.parent);
-  let looks = 0;
+  let refreshCount = 0;
   setHandler(defineSignal(SIGNALS.look), () => {
-    looks += 1;
+    refreshCount += 1;
   });
   try {
     await Promise.all(
       tasks.map(({ name }) =>
-        outwardActivities(input, `call ${name}`).tfSendTask({ run, stage, task: name }),
+        outboundCallActivities(input, `call ${name}`).tfSendTask({ run, stage, task: name }),
       ),
     );
-    return await awaitTasks(input, {
-      looks: () => looks,
+    return await awaitTaskResults(input, {
+      refreshCount: () => refreshCount,
       // The run may have ended in the meantime, in which case it needs no report.
-      tell: (results) => void parent.signal(tasksSignal, results).catch(() => undefined),
+      onResults: (results) => void parent.signal(tasksSignal, results).catch(() => undefined),
     });
   } catch (error) {
     if (!isCancellation(error)) throw error;
@@ -51,54 +51,54 @@ export async function tfTaskStage(input: TfTaskStageInput): Promise<TaskResult[]
 }
 
 /** Patch: long-poll for a stage's results. Runs from earlier builds poll on a timer. */
-const HEARS_RESULTS = 'hears-task-results';
+const PATCH_LONG_POLL_RESULTS = 'hears-task-results';
 
-interface AskedStage {
+interface StageRef {
   cluster: string;
   run: string;
   stage: TaskStage;
   times: TfTimes;
 }
-interface Watching {
-  looks: () => number;
+interface ResultObserver {
+  refreshCount: () => number;
   /** Called when the results change. */
-  tell: (results: TaskResult[]) => void;
+  onResults: (results: TaskResult[]) => void;
 }
 
 /** Waits until all results of a stage are final. Changes are received immediately. */
-export async function awaitTasks(input: AskedStage, watching: Watching): Promise<TaskResult[]> {
-  if (!patched(HEARS_RESULTS)) return pollTasks(input, watching);
+export async function awaitTaskResults(input: StageRef, observer: ResultObserver): Promise<TaskResult[]> {
+  if (!patched(PATCH_LONG_POLL_RESULTS)) return pollTasks(input, observer);
   const { cluster, run, stage, times } = input;
   const waitMs = times.maxTaskPoll;
   let seen: string | undefined;
   for (;;) {
     const { tfTaskResults } = taskActivities({ cluster }, waitMs);
     const results = await tfTaskResults({ run, stage, ...(seen !== undefined && { seen, waitMs }) });
-    if (results.every(isFinal)) return results;
+    if (results.every(isTaskFinal)) return results;
     const digest = taskDigest(results);
-    if (digest !== seen) watching.tell(results);
+    if (digest !== seen) observer.onResults(results);
     seen = digest;
   }
 }
 
 /** Polls the results of a stage until all are final. The interval grows, and is reset after each change. */
 async function pollTasks(
-  { cluster, run, stage, times }: AskedStage,
-  { looks, tell }: Watching,
+  { cluster, run, stage, times }: StageRef,
+  { refreshCount, onResults }: ResultObserver,
 ): Promise<TaskResult[]> {
-  let shown = '';
+  let lastResults = '';
   let waitMs = times.taskPoll;
   for (;;) {
-    const seen = looks();
+    const seen = refreshCount();
     const results = await taskActivities({ cluster }, 0).tfTaskResults({ run, stage });
-    if (results.every(isFinal)) return results;
+    if (results.every(isTaskFinal)) return results;
     const next = JSON.stringify(results);
-    if (next !== shown) {
-      shown = next;
+    if (next !== lastResults) {
+      lastResults = next;
       waitMs = times.taskPoll;
-      tell(results);
+      onResults(results);
     }
-    await condition(() => looks() > seen, waitMs, { summary: 'waiting for task results' });
+    await condition(() => refreshCount() > seen, waitMs, { summary: 'waiting for task results' });
     waitMs = Math.min(waitMs * 2, times.maxTaskPoll);
   }
 }

@@ -1,6 +1,6 @@
 import { ActivityFailure, allHandlersFinished, condition, continueAsNew } from '@temporalio/workflow';
 import { bridgeActivities } from '../core/bridge-activities.js';
-import { innermost } from '../core/failure.js';
+import { rootCauseMessage } from '../core/failure.js';
 import { serverActivities } from './activities.js';
 import type { TfRunBridgeActivities } from './contract-bridge.js';
 import { cancelledEnd, failedEnd, pinOf } from './run-context.js';
@@ -8,14 +8,14 @@ import type { RunContext } from './run-context.js';
 import type { RunEnd } from './phases.js';
 
 /** The retry delay while the workspace has no workflow. It gets a new one soon. */
-const AWAY_MS = 5000;
+const WORKSPACE_RETRY_MS = 5000;
 
 /** The number of requests for a turn before the run continues as new. */
-const MAX_ASKS = 500;
+const MAX_TURN_REQUESTS = 500;
 
 /** Continues as new, unless the turn has been granted in the meantime. A waiting run has no state to lose. */
-function goOnAsNew({ input, status, state, isCancelled }: RunContext): Promise<void> {
-  return status.alone(async () => {
+function continueAsNewWhileQueued({ input, status, state, isCancelled }: RunContext): Promise<void> {
+  return status.withMirrorPaused(async () => {
     await condition(allHandlersFinished);
     if (!state.isGranted && !isCancelled()) await continueAsNew(input);
   });
@@ -25,26 +25,26 @@ function goOnAsNew({ input, status, state, isCancelled }: RunContext): Promise<v
 export async function takeTurn(run: RunContext): Promise<RunEnd | undefined> {
   const { input, times, status, state } = run;
   const bridge = bridgeActivities<TfRunBridgeActivities>(input, 'workspace');
-  const { maxAsks = MAX_ASKS } = input;
-  state.hasAsked = true;
-  for (let asks = 0; !state.isGranted && !run.isCancelled(); asks += 1) {
-    if (asks >= maxAsks) await goOnAsNew(run);
-    const told = await bridge.tfTellWorkspace({ object: input.object, signal: 'enqueue', run: run.self });
-    if (told.kind === 'gone')
+  const { maxAsks = MAX_TURN_REQUESTS } = input;
+  state.hasRequestedTurn = true;
+  for (let requests = 0; !state.isGranted && !run.isCancelled(); requests += 1) {
+    if (requests >= maxAsks) await continueAsNewWhileQueued(run);
+    const result = await bridge.tfTellWorkspace({ object: input.object, signal: 'enqueue', run: run.self });
+    if (result.kind === 'gone')
       return failedEnd({
         reason: 'WorkspaceGone',
         message: `workspace "${input.workspace.name}" no longer exists`,
       });
-    if (told.kind === 'away')
-      status.waits({
+    if (result.kind === 'away')
+      status.setWaiting({
         reason: 'WorkspaceNotReady',
         message: `workspace "${input.workspace.name}" has no running workflow; see its Ready condition`,
       });
-    const ms = told.kind === 'away' ? Math.min(AWAY_MS, times.enqueue) : times.enqueue;
+    const ms = result.kind === 'away' ? Math.min(WORKSPACE_RETRY_MS, times.enqueue) : times.enqueue;
     await condition(() => state.isGranted || run.isCancelled(), ms, { summary: 'waiting for its turn' });
   }
   if (run.isCancelled()) return cancelledEnd(run);
-  status.waits(undefined);
+  status.setWaiting(undefined);
   const pinned = await bridge.tfPin({ object: input.object });
   if (pinned.kind === 'refused') return failedEnd(pinned);
   state.pin = pinned.pin;
@@ -74,16 +74,16 @@ async function takeSlot(run: RunContext): Promise<RunEnd | undefined> {
     const answer = await serverActivities(input, 'take the slot').tfGrant({ run: input.object.uid });
     if (answer.kind === 'granted') {
       state.turn = answer.turn;
-      status.waits(undefined);
+      status.setWaiting(undefined);
       return undefined;
     }
     if (run.isCancelled()) return cancelledEnd(run);
-    status.waits(answer);
+    status.setWaiting(answer);
     userSince = answer.by === 'user' ? (userSince ?? Date.now()) : undefined;
     const leftMs = userSince === undefined ? Infinity : userSince + lockTimeoutMs - Date.now();
     if (leftMs <= 0) return failedEnd({ reason: 'StateLocked', message: answer.message });
-    const { looks } = state;
-    await condition(() => run.isCancelled() || state.looks > looks, Math.min(waitMs, leftMs), {
+    const { refreshCount } = state;
+    await condition(() => run.isCancelled() || state.refreshCount > refreshCount, Math.min(waitMs, leftMs), {
       summary: 'waiting for the slot',
     });
     const maxMs = answer.by === 'user' ? Math.max(USER_WAIT_MS, lockTimeoutMs / 100) : times.enqueue;
@@ -97,7 +97,7 @@ async function takeSlot(run: RunContext): Promise<RunEnd | undefined> {
  *
  * @returns the reason for a permanent rejection, which means that the run no longer holds the slot
  */
-export async function giveBack(slot: {
+export async function releaseWorkspaceSlot(slot: {
   cluster: string;
   run: string;
   turn: number;
@@ -108,13 +108,13 @@ export async function giveBack(slot: {
     return undefined;
   } catch (error) {
     if (!(error instanceof ActivityFailure)) throw error;
-    return innermost(error);
+    return rootCauseMessage(error);
   }
 }
 
 /** Notifies the workspace that the run has released its turn or stopped waiting. */
 export async function leaveQueue({ input, self, state }: RunContext): Promise<void> {
-  if (!state.hasAsked) return;
+  if (!state.hasRequestedTurn) return;
   const { tfTellWorkspace } = bridgeActivities<TfRunBridgeActivities>(input, 'workspace');
   // If the workspace has no workflow now, its next one rebuilds the queue from the existing runs.
   await tfTellWorkspace({ object: input.object, signal: state.isGranted ? 'released' : 'leave', run: self });

@@ -9,11 +9,11 @@ import {
 import { isObject } from '../../api/core/json.js';
 import { QUEUE_QUERY, REQUEST_UPDATE, TF_SIGNALS } from './contract.js';
 import type { ClosedRun, QueuedRun, QueueView, RequestNotice, RequestOutcome } from './contract.js';
-import { viewOf } from './queue.js';
-import type { Hold, Queue } from './queue.js';
+import { toQueueView } from './queue.js';
+import type { RunQueueConstraints, RunQueue } from './queue.js';
 
 /** A message to a workspace. Anyone can send one, so it only affects ordering and never grants anything. */
-export type Mail =
+export type WorkspaceMessage =
   /** `ahead` lists older waiting runs that may not have requested a turn yet. */
   | { kind: 'enqueue'; run: QueuedRun; ahead?: QueuedRun[] }
   /** The run has stopped waiting, or has released its turn. */
@@ -23,23 +23,23 @@ export type Mail =
   | { kind: 'look' };
 
 /** What the handlers need from an initialized workspace. */
-export interface InboxOf {
-  queue: () => Queue;
-  hold: () => Hold;
+export interface WorkspaceInboxTarget {
+  queue: () => RunQueue;
+  hold: () => RunQueueConstraints;
   request: (id: string) => Promise<RequestOutcome>;
 }
 
 /** Buffers messages until the workspace's main loop processes them. */
-export interface Inbox {
-  open: (of: InboxOf) => void;
-  put: (mail: Mail) => void;
-  take: () => Mail[];
+export interface WorkspaceInbox {
+  open: (target: WorkspaceInboxTarget) => void;
+  put: (message: WorkspaceMessage) => void;
+  take: () => WorkspaceMessage[];
   /** Returns the live array, which grows as messages arrive. */
-  list: () => Mail[];
+  list: () => WorkspaceMessage[];
   /** Whether the workspace has work to do. */
-  hasMail: () => boolean;
+  hasWork: () => boolean;
   /** Triggers another pass of the main loop. */
-  wake: () => void;
+  requestPass: () => void;
 }
 
 const queueQuery = defineQuery<QueueView>(QUEUE_QUERY);
@@ -49,35 +49,35 @@ const requestUpdate = defineUpdate<RequestOutcome, [RequestNotice]>(REQUEST_UPDA
  * Registers the handlers. Call it before the first await. Messages that arrive before the workspace is initialized are
  * buffered.
  */
-export function openInbox(): Inbox {
-  let mails: Mail[] = [];
-  let isAwake = false;
-  let of: InboxOf | undefined;
-  const put = (mail: Mail): void => void mails.push(mail);
-  setHandler(defineSignal<[unknown]>(TF_SIGNALS.enqueue), (said) => {
-    if (!isObject(said)) return;
-    const { ahead, ...run } = said;
+export function openWorkspaceInbox(): WorkspaceInbox {
+  let messages: WorkspaceMessage[] = [];
+  let isPassRequested = false;
+  let target: WorkspaceInboxTarget | undefined;
+  const put = (message: WorkspaceMessage): void => void messages.push(message);
+  setHandler(defineSignal<[unknown]>(TF_SIGNALS.enqueue), (payload) => {
+    if (!isObject(payload)) return;
+    const { ahead, ...run } = payload;
     if (isQueued(run))
       put({ kind: 'enqueue', run, ahead: Array.isArray(ahead) ? ahead.filter(isQueued) : [] });
   });
   for (const name of [TF_SIGNALS.leave, TF_SIGNALS.released]) {
-    setHandler(defineSignal<[unknown]>(name), (said) => {
-      if (isObject(said) && typeof said.run === 'string') put({ kind: 'gone', run: said.run });
+    setHandler(defineSignal<[unknown]>(name), (payload) => {
+      if (isObject(payload) && typeof payload.run === 'string') put({ kind: 'gone', run: payload.run });
     });
   }
-  setHandler(defineSignal<[unknown]>(TF_SIGNALS.runClosed), (said) => {
-    if (isClosed(said)) put({ kind: 'closed', closed: said });
+  setHandler(defineSignal<[unknown]>(TF_SIGNALS.runClosed), (payload) => {
+    if (isClosed(payload)) put({ kind: 'closed', closed: payload });
   });
   setHandler(queueQuery, () =>
-    of === undefined ? { planning: [], waiting: [] } : viewOf(of.queue(), of.hold()),
+    target === undefined ? { planning: [], waiting: [] } : toQueueView(target.queue(), target.hold()),
   );
   setHandler(
     requestUpdate,
     ({ id }) =>
       CancellationScope.nonCancellable(async () => {
-        await condition(() => of !== undefined);
-        if (of === undefined) throw new Error('not open');
-        return of.request(id);
+        await condition(() => target !== undefined);
+        if (target === undefined) throw new Error('not open');
+        return target.request(id);
       }),
     {
       validator: (notice: unknown) => {
@@ -88,26 +88,27 @@ export function openInbox(): Inbox {
   );
   return {
     open: (opened) => {
-      of = opened;
+      target = opened;
     },
     put,
     take: () => {
-      const taken = mails;
-      mails = [];
-      isAwake = false;
+      const taken = messages;
+      messages = [];
+      isPassRequested = false;
       return taken;
     },
-    list: () => mails,
-    hasMail: () => mails.length > 0 || isAwake,
-    wake: () => {
-      isAwake = true;
+    list: () => messages,
+    hasWork: () => messages.length > 0 || isPassRequested,
+    requestPass: () => {
+      isPassRequested = true;
     },
   };
 }
 
-const isQueued = (said: unknown): said is QueuedRun & object =>
-  isObject(said) &&
-  ['run', 'name', 'workflowId', 'type', 'createdAt'].every((field) => typeof said[field] === 'string') &&
-  typeof said.isReconcile === 'boolean';
-const isClosed = (said: unknown): said is ClosedRun & object =>
-  isObject(said) && ['run', 'name', 'workflowId', 'how'].every((field) => typeof said[field] === 'string');
+const isQueued = (payload: unknown): payload is QueuedRun & object =>
+  isObject(payload) &&
+  ['run', 'name', 'workflowId', 'type', 'createdAt'].every((field) => typeof payload[field] === 'string') &&
+  typeof payload.isReconcile === 'boolean';
+const isClosed = (payload: unknown): payload is ClosedRun & object =>
+  isObject(payload) &&
+  ['run', 'name', 'workflowId', 'how'].every((field) => typeof payload[field] === 'string');

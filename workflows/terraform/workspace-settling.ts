@@ -9,26 +9,26 @@ import {
   patched,
 } from '@temporalio/workflow';
 import { WorkflowExecutionAlreadyStartedError } from '@temporalio/common';
-import { cutSummary } from '../core/text.js';
-import { childIds, TF_TIMES, TF_WORKFLOWS } from './contract.js';
+import { truncateSummary } from '../core/text.js';
+import { runChildWorkflowIds, TF_TIMES, TF_WORKFLOWS } from './contract.js';
 import type { ClosedRun, TfSettleInput } from './contract.js';
 import { hasTurn } from './queue.js';
 import type { tfSettle } from './settle.js';
-import { AGAIN_MS, drop, look } from './workspace-state.js';
-import type { Workspace } from './workspace-state.js';
+import { SETTLE_RETRY_MS, dropQueuedRun, refreshWorkspace } from './workspace-state.js';
+import type { WorkspaceContext } from './workspace-state.js';
 
 /** Verifies a report that a run's workflow has closed, and settles the operations that the run started. */
-export async function settleClosed(workspace: Workspace, closed: ClosedRun): Promise<void> {
+export async function settleClosedRun(workspace: WorkspaceContext, closed: ClosedRun): Promise<void> {
   const { bridge, entity, queue, settling } = workspace;
   if (settling.has(closed.run)) return;
-  const confirmed = await bridge.tfConfirmClosed(entity.say(closed));
+  const confirmed = await bridge.tfConfirmClosed(entity.buildEnvelope(closed));
   if (confirmed.kind === 'alive') return;
   if (confirmed.kind === 'over') {
-    drop(workspace, closed.run);
+    dropQueuedRun(workspace, closed.run);
     return;
   }
   const { former } = confirmed;
-  await look(workspace);
+  await refreshWorkspace(workspace);
   const { held, turn } = workspace.found.slot;
   const hasSlot = held?.kind === 'run' && held.holder === closed.run;
   const { cluster, namespace, name, uid } = entity.identity;
@@ -46,23 +46,27 @@ export async function settleClosed(workspace: Workspace, closed: ClosedRun): Pro
     times: { ...TF_TIMES, ...entity.desired().spec.times },
   };
   // A run that never had a turn has started nothing, so it is ended without checking its operations.
-  settle(workspace, input, hasSlot || former !== undefined || hasTurn(queue, closed.run)).catch(
+  settleAndEndRun(workspace, input, hasSlot || former !== undefined || hasTurn(queue, closed.run)).catch(
     (error: unknown) => {
       if (!isCancellation(error)) throw error;
     },
   );
 }
 
-async function settle(workspace: Workspace, input: TfSettleInput, hasBegun: boolean): Promise<void> {
+async function settleAndEndRun(
+  workspace: WorkspaceContext,
+  input: TfSettleInput,
+  hasBegun: boolean,
+): Promise<void> {
   const { bridge, entity, settling, inbox } = workspace;
   const { run, name, workflowId } = input.closed;
   try {
     const result = hasBegun
-      ? await stopping(workspace, input, () =>
+      ? await withPlansStopped(workspace, input, () =>
           executeChild<typeof tfSettle>(TF_WORKFLOWS.settle, {
-            workflowId: childIds.settle(workflowId),
+            workflowId: runChildWorkflowIds.settle(workflowId),
             args: [input],
-            staticSummary: cutSummary(`settle ${name}`),
+            staticSummary: truncateSummary(`settle ${name}`),
           }),
         )
       : {
@@ -71,17 +75,17 @@ async function settle(workspace: Workspace, input: TfSettleInput, hasBegun: bool
           message: "the run's workflow ended while it was queued; nothing was done",
         };
     const { namespace } = entity.identity;
-    await bridge.tfEndRun(entity.say({ run: { namespace, name, uid: run }, ...result }));
+    await bridge.tfEndRun(entity.buildEnvelope({ run: { namespace, name, uid: run }, ...result }));
     inbox.put({ kind: 'gone', run });
     inbox.put({ kind: 'look' });
   } catch (error) {
     // The run is still alive after all, or no longer exists.
     if (error instanceof ActivityFailure) return;
-    const mayAgain =
+    const canRetry =
       error instanceof WorkflowExecutionAlreadyStartedError || error instanceof ChildWorkflowFailure;
-    if (!mayAgain) throw error;
+    if (!canRetry) throw error;
     // An earlier epoch's settle workflow is still running, or this one was closed externally. Try again.
-    await condition(() => false, AGAIN_MS, { summary: 'waiting to settle again' });
+    await condition(() => false, SETTLE_RETRY_MS, { summary: 'waiting to settle again' });
     inbox.put({ kind: 'closed', closed: input.closed });
   } finally {
     settling.delete(run);
@@ -89,16 +93,17 @@ async function settle(workspace: Workspace, input: TfSettleInput, hasBegun: bool
 }
 
 /** Patch: stop started plans instead of waiting for them. Epochs from earlier builds wait. */
-const STOPS_PLANS = 'stops-plans-of-closed-runs';
+const PATCH_STOP_PLANS = 'stops-plans-of-closed-runs';
 
 /** Stops a run's plans while it is being settled, since they are no longer needed. Its apply is awaited (T16.3). */
-async function stopping<T>(
-  { bridge, entity }: Workspace,
+async function withPlansStopped<T>(
+  { bridge, entity }: WorkspaceContext,
   { closed, times }: TfSettleInput,
   work: () => Promise<T>,
 ): Promise<T> {
-  if (!patched(STOPS_PLANS)) return work();
-  const stop = (order: 'interrupt' | 'kill') => bridge.tfStopPlans(entity.say({ ...closed, order }));
+  if (!patched(PATCH_STOP_PLANS)) return work();
+  const stop = (order: 'interrupt' | 'kill') =>
+    bridge.tfStopPlans(entity.buildEnvelope({ ...closed, order }));
   await stop('interrupt');
   const scope = new CancellationScope();
   const killing = scope.run(async () => {

@@ -2,44 +2,44 @@
 import { now } from '../core/outcome.js';
 import type { bridgeActivities } from '../core/bridge-activities.js';
 import type { Entity } from '../core/entity.js';
-import type { Waiting, WorkspaceDesired } from './contract.js';
-import type { TfWorkspaceBridgeActivities, WorkspaceFound } from './contract-bridge.js';
+import type { WaitingReason, WorkspaceDesired } from './contract.js';
+import type { TfWorkspaceBridgeActivities, ObservedWorkspace } from './contract-bridge.js';
 import type { TfWorkspaceUpdate } from './contract-updates.js';
-import { without } from './queue.js';
-import type { Hold, Queue } from './queue.js';
-import type { Inbox, Mail } from './workspace-inbox.js';
+import { removeFromRunQueue } from './queue.js';
+import type { RunQueueConstraints, RunQueue } from './queue.js';
+import type { WorkspaceInbox, WorkspaceMessage } from './workspace-inbox.js';
 
 /** State carried over continue-as-new. `mail` holds the unprocessed inbox messages. */
 export interface WorkspaceCarried {
-  queue: Queue;
-  mail: Mail[];
+  queue: RunQueue;
+  mail: WorkspaceMessage[];
   lastDriftMs?: number;
 }
 
 /** How often a busy workspace's queue is reconciled with the cluster and the store. */
-const LOOK_MS = 600_000;
+const REFRESH_MS = 600_000;
 /** The same interval for an idle workspace. */
-const IDLE_MS = 86_400_000;
+const IDLE_REFRESH_MS = 86_400_000;
 /** The delay before settling a run again. */
-export const AGAIN_MS = 30_000;
+export const SETTLE_RETRY_MS = 30_000;
 
 /** The long-lived object handle of a workspace's workflow. */
 export type WorkspaceEntity = Entity<WorkspaceDesired, WorkspaceCarried, TfWorkspaceUpdate>;
 
 /** The context shared by all parts of a workspace's workflow. Mutated in place. */
-export interface Workspace {
+export interface WorkspaceContext {
   entity: WorkspaceEntity;
-  inbox: Inbox;
+  inbox: WorkspaceInbox;
   bridge: ReturnType<typeof bridgeActivities<TfWorkspaceBridgeActivities>>;
-  queue: Queue;
-  found: WorkspaceFound;
-  lookedAt: number;
+  queue: RunQueue;
+  found: ObservedWorkspace;
+  refreshedAt: number;
   /** Runs that are being settled. */
   settling: Set<string>;
   /** When each run was last found holding the slot with no workflow to release it. */
   lostAt: Map<string, number>;
   /** The last reason that was sent to each waiting run. */
-  told: Map<string, string>;
+  lastWaitReasons: Map<string, string>;
   grants: number;
   /** The number of signals in flight. */
   sending: number;
@@ -47,47 +47,47 @@ export interface Workspace {
   nextDriftMs: number | undefined;
   /** The serialized schedule from which `nextDriftMs` was computed. */
   driftSchedule: string;
-  waiting: (Waiting & { since: string }) | undefined;
+  waiting: (WaitingReason & { since: string }) | undefined;
 }
 
 /** Returns the interval at which the workspace is refreshed even without messages. */
-export function lookMs({ entity, found, queue }: Workspace): number {
+export function workspaceRefreshIntervalMs({ entity, found, queue }: WorkspaceContext): number {
   const isIdle = queue.current === undefined && queue.planning.length + queue.waiting.length === 0;
   const isFree =
     found.blocked === undefined && found.slot.held === undefined && entity.retiring() === undefined;
-  return isIdle && isFree ? IDLE_MS : LOOK_MS;
+  return isIdle && isFree ? IDLE_REFRESH_MS : REFRESH_MS;
 }
 
 /** Reconciles the queue with the current slot holder and the unfinished runs (T3.5). */
-export async function look(workspace: Workspace): Promise<void> {
+export async function refreshWorkspace(workspace: WorkspaceContext): Promise<void> {
   const { bridge, entity, settling } = workspace;
-  const found = await bridge.tfLookAtWorkspace(entity.say(null));
+  const found = await bridge.tfLookAtWorkspace(entity.buildEnvelope(null));
   workspace.found = found;
-  workspace.lookedAt = Date.now();
+  workspace.refreshedAt = Date.now();
   const live = new Set(found.runs.map(({ run }) => run));
   const { current, planning } = workspace.queue;
   for (const run of current === undefined ? planning : [current, ...planning]) {
-    if (!live.has(run.run) && !settling.has(run.run)) drop(workspace, run.run);
+    if (!live.has(run.run) && !settling.has(run.run)) dropQueuedRun(workspace, run.run);
   }
-  settleLost(workspace);
+  settleLostRun(workspace);
 }
 
 /** Schedules settling for a run that holds the slot and that nothing else would report (T3.4, T16.3). */
-export function settleLost({ found: { lost }, settling, inbox, lostAt }: Workspace): void {
+export function settleLostRun({ found: { lost }, settling, inbox, lostAt }: WorkspaceContext): void {
   if (lost === undefined || settling.has(lost.run)) return;
-  if (Date.now() - (lostAt.get(lost.run) ?? 0) < AGAIN_MS) return;
+  if (Date.now() - (lostAt.get(lost.run) ?? 0) < SETTLE_RETRY_MS) return;
   lostAt.set(lost.run, Date.now());
   inbox.put({ kind: 'closed', closed: lost });
 }
 
 /** Removes a run from the queue. */
-export function drop(workspace: Workspace, run: string): void {
-  workspace.queue = without(workspace.queue, run);
-  workspace.told.delete(run);
+export function dropQueuedRun(workspace: WorkspaceContext, run: string): void {
+  workspace.queue = removeFromRunQueue(workspace.queue, run);
+  workspace.lastWaitReasons.delete(run);
 }
 
 /** Returns the constraints that apply to the whole queue. */
-export function holdOf({ entity, found }: Workspace): Hold {
+export function getQueueConstraints({ entity, found }: WorkspaceContext): RunQueueConstraints {
   const { locked, maxConcurrentPlans } = entity.desired().spec;
   return {
     ...(locked !== undefined && { locked }),
@@ -98,10 +98,10 @@ export function holdOf({ entity, found }: Workspace): Hold {
 }
 
 /** Returns why a workspace cannot grant turns, or cannot be deleted. */
-export function holdReason(workspace: Workspace): Waiting | undefined {
+export function findWorkspaceWaitReason(workspace: WorkspaceContext): WaitingReason | undefined {
   const { entity, found } = workspace;
-  const { locked, blocked, isRecovering } = holdOf(workspace);
-  if (entity.retiring() !== undefined) return deletionHold(workspace);
+  const { locked, blocked, isRecovering } = getQueueConstraints(workspace);
+  if (entity.retiring() !== undefined) return findWorkspaceDeletionBlocker(workspace);
   if (locked !== undefined)
     return {
       reason: 'Locked',
@@ -116,7 +116,11 @@ export function holdReason(workspace: Workspace): Waiting | undefined {
   return undefined;
 }
 
-export function deletionHold({ queue, found, entity }: Workspace): Waiting | undefined {
+export function findWorkspaceDeletionBlocker({
+  queue,
+  found,
+  entity,
+}: WorkspaceContext): WaitingReason | undefined {
   const live = [queue.current, ...queue.planning, ...queue.waiting].filter((run) => run !== undefined);
   const [first] = live;
   if (first !== undefined)
@@ -132,12 +136,12 @@ export function deletionHold({ queue, found, entity }: Workspace): Waiting | und
   };
 }
 
-export const isFree = (workspace: Workspace): boolean =>
-  deletionHold(workspace) === undefined && workspace.settling.size === 0;
+export const canDeleteWorkspace = (workspace: WorkspaceContext): boolean =>
+  findWorkspaceDeletionBlocker(workspace) === undefined && workspace.settling.size === 0;
 
 /** Records why the workspace is waiting. */
-export function showHold(workspace: Workspace): void {
-  const why = holdReason(workspace);
+export function updateWorkspaceWaiting(workspace: WorkspaceContext): void {
+  const why = findWorkspaceWaitReason(workspace);
   const { waiting } = workspace;
   if (why === undefined) workspace.waiting = undefined;
   else if (waiting?.reason !== why.reason) workspace.waiting = { ...why, since: now() };
@@ -145,7 +149,7 @@ export function showHold(workspace: Workspace): void {
 }
 
 /** Builds the workspace's status update. */
-export function updateOf({ queue, found, entity, waiting }: Workspace): TfWorkspaceUpdate {
+export function buildWorkspaceUpdate({ queue, found, entity, waiting }: WorkspaceContext): TfWorkspaceUpdate {
   return {
     ...(found.slot.held?.kind === 'recovery' && { state: 'needs_reconcile' }),
     currentRun: queue.current?.name ?? null,

@@ -7,12 +7,21 @@ import type { QueuedRun, WorkspaceDesired } from './contract.js';
 import type { TfWorkspaceBridgeActivities } from './contract-bridge.js';
 import type { TfWorkspaceUpdate } from './contract-updates.js';
 import { nextDriftCheck } from './drift-window.js';
-import { enqueued, grant, hasTurn, lostRun, rebuilt, whyWaiting } from './queue.js';
-import { openInbox } from './workspace-inbox.js';
-import type { Inbox } from './workspace-inbox.js';
-import { settleClosed } from './workspace-settling.js';
-import { drop, holdOf, isFree, look, lookMs, settleLost, showHold, updateOf } from './workspace-state.js';
-import type { Workspace, WorkspaceCarried, WorkspaceEntity } from './workspace-state.js';
+import { addToRunQueue, grantTurns, hasTurn, lostRun, rebuildRunQueue, explainQueueWait } from './queue.js';
+import { openWorkspaceInbox } from './workspace-inbox.js';
+import type { WorkspaceInbox } from './workspace-inbox.js';
+import { settleClosedRun } from './workspace-settling.js';
+import {
+  dropQueuedRun,
+  getQueueConstraints,
+  canDeleteWorkspace,
+  refreshWorkspace,
+  workspaceRefreshIntervalMs,
+  settleLostRun,
+  updateWorkspaceWaiting,
+  buildWorkspaceUpdate,
+} from './workspace-state.js';
+import type { WorkspaceContext, WorkspaceCarried, WorkspaceEntity } from './workspace-state.js';
 
 const MAX_GRANTS = 500;
 const MIRROR = { debounceMs: 50, intervalMs: 500 };
@@ -24,52 +33,52 @@ const MIRROR = { debounceMs: 50, intervalMs: 500 };
 export async function tfWorkspace(
   input: EntityInput<WorkspaceDesired, WorkspaceCarried>,
 ): Promise<EntityEnd> {
-  const inbox = openInbox();
-  const opened: { workspace?: Workspace } = {};
-  let shown = '';
+  const inbox = openWorkspaceInbox();
+  const opened: { workspace?: WorkspaceContext } = {};
+  let lastUpdate = '';
   const entity: WorkspaceEntity = await openEntity<WorkspaceDesired, WorkspaceCarried, TfWorkspaceUpdate>(
     input,
     {
       mirror: MIRROR,
       collect: () => {
-        const update = opened.workspace && updateOf(opened.workspace);
+        const update = opened.workspace && buildWorkspaceUpdate(opened.workspace);
         const text = JSON.stringify(update);
-        if (text === shown) return undefined;
-        shown = text;
+        if (text === lastUpdate) return undefined;
+        lastUpdate = text;
         return update;
       },
     },
   );
-  const workspace = await open(entity, inbox, input.carried?.state);
+  const workspace = await openWorkspace(entity, inbox, input.carried?.state);
   opened.workspace = workspace;
   for (;;) {
-    await goOn(workspace);
-    if (entity.retiring() !== undefined && isFree(workspace)) {
-      await entity.record({ status: updateOf(workspace) });
+    await reconcileWorkspace(workspace);
+    if (entity.retiring() !== undefined && canDeleteWorkspace(workspace)) {
+      await entity.record({ status: buildWorkspaceUpdate(workspace) });
       await entity.release();
       return { kind: 'retired' };
     }
-    if (mayCarryOn(workspace)) {
+    if (shouldContinueAsNew(workspace)) {
       const { queue, lastDriftMs } = workspace;
       // Pass the live array, so that messages that arrive before the handover are carried too.
       const mail = inbox.list();
-      await entity.carryOn({ queue, mail, ...(lastDriftMs !== undefined && { lastDriftMs }) });
+      await entity.continueAsNew({ queue, mail, ...(lastDriftMs !== undefined && { lastDriftMs }) });
     }
     const { nextDriftMs } = workspace;
-    const ms = Math.min(lookMs(workspace), (nextDriftMs ?? Infinity) - Date.now());
-    await entity.news(Math.max(ms, 1), inbox.hasMail);
+    const ms = Math.min(workspaceRefreshIntervalMs(workspace), (nextDriftMs ?? Infinity) - Date.now());
+    await entity.waitForChange(Math.max(ms, 1), inbox.hasWork);
   }
 }
 
-async function open(
+async function openWorkspace(
   entity: WorkspaceEntity,
-  inbox: Inbox,
+  inbox: WorkspaceInbox,
   carried: WorkspaceCarried | undefined,
-): Promise<Workspace> {
+): Promise<WorkspaceContext> {
   const bridge = bridgeActivities<TfWorkspaceBridgeActivities>(entity.identity, 'workspace');
-  const found = await bridge.tfLookAtWorkspace(entity.say(null));
+  const found = await bridge.tfLookAtWorkspace(entity.buildEnvelope(null));
   const last = found.lastDriftCheck === undefined ? undefined : Date.parse(found.lastDriftCheck);
-  const workspace: Workspace = {
+  const workspace: WorkspaceContext = {
     entity,
     inbox,
     bridge,
@@ -77,85 +86,86 @@ async function open(
     grants: 0,
     sending: 0,
     driftSchedule: '',
-    queue: carried?.queue ?? rebuilt(found.runs),
-    lookedAt: Date.now(),
+    queue: carried?.queue ?? rebuildRunQueue(found.runs),
+    refreshedAt: Date.now(),
     settling: new Set(),
     lostAt: new Map(),
-    told: new Map(),
+    lastWaitReasons: new Map(),
     lastDriftMs: carried?.lastDriftMs ?? last,
     nextDriftMs: undefined,
     waiting: undefined,
   };
   inbox.open({
     queue: () => workspace.queue,
-    hold: () => holdOf(workspace),
+    hold: () => getQueueConstraints(workspace),
     request: async (id) => {
-      const { request, ...outcome } = await bridge.tfConfirmWorkspaceRequest(entity.say({ id }));
+      const { request, ...outcome } = await bridge.tfConfirmWorkspaceRequest(entity.buildEnvelope({ id }));
       if (request === 'resolve') inbox.put({ kind: 'look' });
       return outcome;
     },
   });
   for (const mail of carried?.mail ?? []) inbox.put(mail);
-  settleLost(workspace);
+  settleLostRun(workspace);
   if (carried === undefined) {
     const { current, planning } = workspace.queue;
-    for (const run of current === undefined ? planning : [current, ...planning]) tellGranted(workspace, run);
+    for (const run of current === undefined ? planning : [current, ...planning])
+      signalGranted(workspace, run);
   }
   return workspace;
 }
 
 /** One pass of the main loop: processes messages, refreshes if that is due, and grants turns. */
-async function goOn(workspace: Workspace): Promise<void> {
+async function reconcileWorkspace(workspace: WorkspaceContext): Promise<void> {
   const { inbox, entity } = workspace;
-  let mustLook = Date.now() - workspace.lookedAt >= lookMs(workspace);
+  let mustRefresh = Date.now() - workspace.refreshedAt >= workspaceRefreshIntervalMs(workspace);
   for (const mail of inbox.take()) {
     switch (mail.kind) {
       case 'enqueue':
-        for (const run of mail.ahead ?? []) workspace.queue = enqueued(workspace.queue, run);
+        for (const run of mail.ahead ?? []) workspace.queue = addToRunQueue(workspace.queue, run);
         enqueue(workspace, mail.run);
         break;
       case 'gone':
-        mustLook ||= workspace.queue.current?.run === mail.run;
-        drop(workspace, mail.run);
+        mustRefresh ||= workspace.queue.current?.run === mail.run;
+        dropQueuedRun(workspace, mail.run);
         break;
       case 'closed':
-        await settleClosed(workspace, mail.closed);
-        mustLook = true;
+        await settleClosedRun(workspace, mail.closed);
+        mustRefresh = true;
         break;
       case 'look':
-        mustLook = true;
+        mustRefresh = true;
         break;
     }
   }
-  mustLook ||= entity.retiring() !== undefined;
-  if (mustLook) await look(workspace);
-  const { queue, granted } = grant(workspace.queue, holdOf(workspace));
+  mustRefresh ||= entity.retiring() !== undefined;
+  if (mustRefresh) await refreshWorkspace(workspace);
+  const { queue, granted } = grantTurns(workspace.queue, getQueueConstraints(workspace));
   workspace.queue = queue;
   for (const run of granted) {
     workspace.grants += 1;
-    tellGranted(workspace, run);
+    signalGranted(workspace, run);
   }
-  for (const run of workspace.queue.waiting) tellWaiting(workspace, run);
+  for (const run of workspace.queue.waiting) signalWaiting(workspace, run);
   await checkDrift(workspace);
-  showHold(workspace);
+  updateWorkspaceWaiting(workspace);
   entity.touch();
 }
 
-function mayCarryOn({ entity, grants, settling, inbox, sending }: Workspace): boolean {
-  const isDue = entity.isLong() || grants >= (entity.desired().spec.maxGrants ?? MAX_GRANTS);
+function shouldContinueAsNew({ entity, grants, settling, inbox, sending }: WorkspaceContext): boolean {
+  const isDue = entity.isHistoryLong() || grants >= (entity.desired().spec.maxGrants ?? MAX_GRANTS);
   // Settle workflows report their results to this Temporal run, so wait for them.
-  return isDue && settling.size === 0 && sending === 0 && !inbox.hasMail();
+  return isDue && settling.size === 0 && sending === 0 && !inbox.hasWork();
 }
 
-function enqueue(workspace: Workspace, run: QueuedRun): void {
-  if (hasTurn(workspace.queue, run.run)) tellGranted(workspace, run);
-  workspace.queue = enqueued(workspace.queue, run);
+function enqueue(workspace: WorkspaceContext, run: QueuedRun): void {
+  if (hasTurn(workspace.queue, run.run)) signalGranted(workspace, run);
+  workspace.queue = addToRunQueue(workspace.queue, run);
   // The run may be asking again because it never received the reason why it is waiting.
-  workspace.told.delete(run.run);
+  workspace.lastWaitReasons.delete(run.run);
 }
 
 /** Signals a run that it has its turn. If the signal fails, the run no longer has a workflow. */
-function tellGranted(workspace: Workspace, run: QueuedRun): void {
+function signalGranted(workspace: WorkspaceContext, run: QueuedRun): void {
   workspace.sending += 1;
   getExternalWorkflowHandle(run.workflowId)
     .signal(TF_SIGNALS.granted, { run: run.run })
@@ -165,16 +175,16 @@ function tellGranted(workspace: Workspace, run: QueuedRun): void {
     })
     .finally(() => {
       workspace.sending -= 1;
-      workspace.inbox.wake();
+      workspace.inbox.requestPass();
     })
     .catch(() => undefined);
 }
 
 /** Signals a run why it is waiting, if the reason has changed. */
-function tellWaiting(workspace: Workspace, run: QueuedRun): void {
-  const why = whyWaiting(workspace.queue, holdOf(workspace), run);
-  if (workspace.told.get(run.run) === why.reason) return;
-  workspace.told.set(run.run, why.reason);
+function signalWaiting(workspace: WorkspaceContext, run: QueuedRun): void {
+  const why = explainQueueWait(workspace.queue, getQueueConstraints(workspace), run);
+  if (workspace.lastWaitReasons.get(run.run) === why.reason) return;
+  workspace.lastWaitReasons.set(run.run, why.reason);
   getExternalWorkflowHandle(run.workflowId)
     .signal(TF_SIGNALS.locked, why)
     // A run that has ended in the meantime is detected when its turn comes.
@@ -182,7 +192,7 @@ function tellWaiting(workspace: Workspace, run: QueuedRun): void {
 }
 
 /** Requests a drift check when one is due (T13.1). The bridge decides whether it runs (T13.2). */
-async function checkDrift(workspace: Workspace): Promise<void> {
+async function checkDrift(workspace: WorkspaceContext): Promise<void> {
   const { entity, bridge, lastDriftMs } = workspace;
   const { drift } = entity.desired().spec;
   const schedule = JSON.stringify(drift ?? null);
@@ -191,7 +201,7 @@ async function checkDrift(workspace: Workspace): Promise<void> {
     workspace.driftSchedule = '';
     return;
   }
-  const plan = (last: number | undefined): number =>
+  const scheduleNext = (last: number | undefined): number =>
     nextDriftCheck(drift, {
       now: Date.now(),
       ...(last !== undefined && { last }),
@@ -199,11 +209,11 @@ async function checkDrift(workspace: Workspace): Promise<void> {
     });
   if (schedule !== workspace.driftSchedule) {
     workspace.driftSchedule = schedule;
-    workspace.nextDriftMs = plan(lastDriftMs);
+    workspace.nextDriftMs = scheduleNext(lastDriftMs);
   }
   const due = workspace.nextDriftMs;
   if (due === undefined || Date.now() < due) return;
   workspace.lastDriftMs = due;
-  workspace.nextDriftMs = plan(due);
-  await bridge.tfCreateDriftRun(entity.say({ at: new Date(due).toISOString() }));
+  workspace.nextDriftMs = scheduleNext(due);
+  await bridge.tfCreateDriftRun(entity.buildEnvelope({ at: new Date(due).toISOString() }));
 }

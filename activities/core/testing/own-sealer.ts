@@ -2,8 +2,8 @@ import { createSealer, newSealKey, parseSealKeys } from '../../../api/core/seal.
 import type { Sealer } from '../../../api/core/seal.js';
 
 /** Creates a sealer with a newly generated key. */
-export function ownSealer(made = new Date()): Sealer {
-  const { id, value } = newSealKey(made);
+export function createRandomKeySealer(createdAt = new Date()): Sealer {
+  const { id, value } = newSealKey(createdAt);
   const keys = parseSealKeys({ [id]: value });
-  return createSealer({ current: () => keys, again: () => Promise.resolve(keys) });
+  return createSealer({ current: () => keys, reload: () => Promise.resolve(keys) });
 }

@@ -2,7 +2,7 @@ import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 
 /** Creates a self-signed certificate for `localhost` and its key, in PEM format. Valid for one hour. */
-export async function selfSigned(): Promise<{ key: string; cert: string }> {
+export async function createSelfSignedCertificate(): Promise<{ key: string; cert: string }> {
   const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
   const keys = await crypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
   const cert = await x509.X509CertificateGenerator.createSelfSigned({

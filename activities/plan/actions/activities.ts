@@ -1,6 +1,6 @@
 import { ACTIVITY_TYPES } from '../../../api/plan/actions/table.js';
 import { activityOf, traitsOf } from '../../../api/plan/actions/traits.js';
-import { leanOutputs } from '../../../api/plan/undo/lean-outputs.js';
+import { compactOutputs } from '../../../api/plan/undo/lean-outputs.js';
 import type {
   ActionActivities,
   ActionOutcome,
@@ -8,7 +8,7 @@ import type {
   WorkerActivities,
 } from '../../../workflows/plan/contract-tasks.js';
 import { HANDLERS } from './index.js';
-import { captureAction, runAction, settleAction, targetsAction } from '../attempt/attempt.js';
+import { captureAction, runAction, settleAction, findActionTargets } from '../attempt/attempt.js';
 import { cleanUpAction } from '../attempt/clean-up.js';
 import { decideStep } from '../attempt/decide.js';
 import { evaluateStage } from '../attempt/evaluate.js';
@@ -16,13 +16,13 @@ import type { Handler } from '../attempt/handler.js';
 import { createHeartbeats, steadyHeartbeats } from '../../core/heartbeats.js';
 import { createIdentityCheck } from '../../core/identity.js';
 import type { ActivityDeps } from '../deps.js';
-import { createPolicies } from '../attempt/policies.js';
+import { createPolicyCache } from '../attempt/policies.js';
 import type { AttemptDeps } from '../attempt/prepare.js';
 import { createSnapshotStore } from '../attempt/snapshots.js';
-import { createTargets } from '../attempt/target.js';
-import { vouchFor } from '../attempt/vouch.js';
+import { createTargetConnector } from '../attempt/target.js';
+import { verifyApprovalAnswer } from '../attempt/vouch.js';
 import { createPriorStore } from '../objects/prior-store.js';
-import { createVouching } from '../attempt/vouching.js';
+import { createTaskVerifier } from '../attempt/vouching.js';
 
 /** There may be a thousand waits, and each heartbeat costs about 3 ms of CPU. */
 const WAIT_HEARTBEAT_MS = 10_000;
@@ -30,17 +30,17 @@ const WAIT_HEARTBEAT_MS = 10_000;
 /** Creates the plan activities: one per action type, plus those shared by all types. */
 export function createActionActivities(deps: ActivityDeps): WorkerActivities {
   const handlers = new Map<string, Handler>(ACTIVITY_TYPES.map((type) => [type, HANDLERS[type](deps)]));
-  const frame: AttemptDeps = {
+  const attemptDeps: AttemptDeps = {
     kube: deps.kube,
     snapshots: createSnapshotStore(deps.kube),
-    targets: createTargets(deps.egress, deps.traceRequest),
+    targets: createTargetConnector(deps.egress, deps.traceRequest),
     log: deps.log,
     controllerIdentity: deps.controllerIdentity,
     confirmIdentity: createIdentityCheck(),
-    policies: createPolicies(deps.kube),
+    policies: createPolicyCache(deps.kube),
     heartbeats: createHeartbeats(),
     notes: deps.notes,
-    vouching: createVouching(deps),
+    vouching: createTaskVerifier(deps),
     priors: createPriorStore(deps),
   };
   const handlerOf = ({ type }: ActionTask): Handler => {
@@ -50,26 +50,29 @@ export function createActionActivities(deps: ActivityDeps): WorkerActivities {
     return handler;
   };
   // Only the task determines what runs. The activity name is just a label for the Web UI.
-  const actBy = (one: AttemptDeps) => async (task: ActionTask) =>
-    lean(task, await runAction(task, handlerOf(task), one));
-  const [act, wait] = [actBy(frame), actBy({ ...frame, heartbeats: steadyHeartbeats(WAIT_HEARTBEAT_MS) })];
+  const createActivity = (one: AttemptDeps) => async (task: ActionTask) =>
+    toLeanOutcome(task, await runAction(task, handlerOf(task), one));
+  const [act, wait] = [
+    createActivity(attemptDeps),
+    createActivity({ ...attemptDeps, heartbeats: steadyHeartbeats(WAIT_HEARTBEAT_MS) }),
+  ];
   const actions = Object.fromEntries(
     ACTIVITY_TYPES.map((type) => [activityOf(type), traitsOf(type).isWait === true ? wait : act]),
   ) as unknown as ActionActivities;
   return {
     ...actions,
-    decide: (task) => decideStep(task, frame),
-    targets: (task) => targetsAction(task, handlerOf(task), frame),
-    capture: (task) => captureAction(task, handlerOf(task), frame),
-    cleanUp: (task) => cleanUpAction(task, handlerOf(task), frame),
-    settle: async (task) => lean(task, await settleAction(task, handlerOf(task), frame)),
-    evaluate: (task) => evaluateStage(task, frame),
-    vouch: (task) => vouchFor(task, frame.vouching),
+    decide: (task) => decideStep(task, attemptDeps),
+    targets: (task) => findActionTargets(task, handlerOf(task), attemptDeps),
+    capture: (task) => captureAction(task, handlerOf(task), attemptDeps),
+    cleanUp: (task) => cleanUpAction(task, handlerOf(task), attemptDeps),
+    settle: async (task) => toLeanOutcome(task, await settleAction(task, handlerOf(task), attemptDeps)),
+    evaluate: (task) => evaluateStage(task, attemptDeps),
+    vouch: (task) => verifyApprovalAnswer(task, attemptDeps.vouching),
   };
 }
 
 /** Compacts an outcome's outputs if the workflow supports the lean form. */
-const lean = (task: ActionTask, outcome: ActionOutcome): ActionOutcome =>
+const toLeanOutcome = (task: ActionTask, outcome: ActionOutcome): ActionOutcome =>
   task.lean !== true || outcome.phase === 'Skipped' || outcome.outputs === undefined
     ? outcome
-    : { ...outcome, ...leanOutputs(outcome.outputs) };
+    : { ...outcome, ...compactOutputs(outcome.outputs) };

@@ -36,10 +36,10 @@ it('does not compile if an action type has no handler or an incomplete one', () 
   // @ts-expect-error no handler
   const none: Handlers<With<{ preflight: 'nothing' }>> = HANDLERS;
   // @ts-expect-error the handler does not report its writes for preflight
-  const mute: Handlers<With<{ preflight: 'writes' }>> = { ...HANDLERS, Untold: () => plain };
+  const withoutWrites: Handlers<With<{ preflight: 'writes' }>> = { ...HANDLERS, Untold: () => plain };
   // @ts-expect-error the handler has no preflight read
-  const blind: Handlers<With<{ preflight: 'look' }>> = { ...HANDLERS, Untold: () => plain };
+  const withoutRead: Handlers<With<{ preflight: 'look' }>> = { ...HANDLERS, Untold: () => plain };
   const done: Handlers<With<{ preflight: 'nothing' }>> = { ...HANDLERS, Untold: () => plain };
   const step: Handlers<With<{ preflight: 'nothing'; traits: { isStep: true } }>> = HANDLERS;
-  expect([none, mute, blind, done, step]).toHaveLength(5);
+  expect([none, withoutWrites, withoutRead, done, step]).toHaveLength(5);
 });

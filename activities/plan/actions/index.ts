@@ -7,7 +7,7 @@ import type { Handler } from '../attempt/handler.js';
 import { createGlobalizationHandler } from './clusternet/globalization.js';
 import { createHelmChartHandler } from './clusternet/helm-chart.js';
 import { createLocalizationHandler } from './clusternet/localization.js';
-import { perCluster } from './clusternet/subscription-clusters.js';
+import { withPerClusterMode } from './clusternet/subscription-clusters.js';
 import { createSubscriptionHandler } from './clusternet/subscription.js';
 import { createHttpHandler } from './http/http.js';
 import { jobHandler } from './job/job.js';
@@ -25,12 +25,14 @@ export interface HandlerDeps {
 
 /** Requires a handler to implement the capabilities that its action type's descriptor declares. */
 type HandlerOf<Descriptor> = Handler &
-  (Descriptor extends { preflight: 'writes' } ? Can<'writes'> : unknown) &
-  (Descriptor extends { preflight: 'look' } ? Can<'look'> : unknown) &
-  (Descriptor extends { operations: readonly string[] } | { captures: true } ? Can<'capture'> : unknown) &
-  (Descriptor extends { creates: true } ? Can<'leftovers'> : unknown) &
-  (Descriptor extends { perCluster: true } ? Can<'targets'> : unknown);
-type Can<Method extends keyof Handler> = Required<Pick<Handler, Method>>;
+  (Descriptor extends { preflight: 'writes' } ? Requires<'writes'> : unknown) &
+  (Descriptor extends { preflight: 'look' } ? Requires<'look'> : unknown) &
+  (Descriptor extends { operations: readonly string[] } | { captures: true }
+    ? Requires<'capture'>
+    : unknown) &
+  (Descriptor extends { creates: true } ? Requires<'leftovers'> : unknown) &
+  (Descriptor extends { perCluster: true } ? Requires<'targets'> : unknown);
+type Requires<Method extends keyof Handler> = Required<Pick<Handler, Method>>;
 
 /** A handler factory for each action type, except those that workflow code executes itself. */
 export type Handlers<Actions> = {
@@ -45,7 +47,7 @@ export const HANDLERS: Handlers<typeof ACTIONS> = {
   Localization: () => createLocalizationHandler(),
   Globalization: () => createGlobalizationHandler(),
   HelmChart: () => createHelmChartHandler(),
-  Subscription: () => perCluster(createSubscriptionHandler()),
+  Subscription: () => withPerClusterMode(createSubscriptionHandler()),
   KubernetesResource: () => createKubernetesResourceHandler(),
   Wait: () => createWaitHandler(createWatchPool()),
   Notify: ({ egress, traceRequest }) => createNotifyHandler(egress, traceRequest),

@@ -16,9 +16,9 @@ import type { AttemptDeps } from './prepare.js';
 import type { SnapshotStore } from './snapshots.js';
 import { createHeartbeats } from '../../core/heartbeats.js';
 import { NO_PRIOR_STORE } from '../objects/prior-store.js';
-import { createTargets } from './target.js';
-import { ownSealer } from '../../core/testing/own-sealer.js';
-import { createVouching } from './vouching.js';
+import { createTargetConnector } from './target.js';
+import { createRandomKeySealer } from '../../core/testing/own-sealer.js';
+import { createTaskVerifier } from './vouching.js';
 
 const impersonated: Impersonation[] = [];
 const notes: AttemptNote[] = [];
@@ -32,11 +32,14 @@ const kube = {
 const deps: AttemptDeps = {
   kube,
   snapshots: { read: () => Promise.reject(new Error('not needed')) } satisfies SnapshotStore,
-  targets: createTargets(createEgressPolicy()),
+  targets: createTargetConnector(createEgressPolicy()),
   log: pino({ level: 'silent' }),
   controllerIdentity: true,
   confirmIdentity: () => Promise.resolve(undefined),
-  policies: { of: (namespace) => Promise.resolve(policyFor(namespace, [])), forget: () => undefined },
+  policies: {
+    forNamespace: (namespace) => Promise.resolve(policyFor(namespace, [])),
+    invalidate: () => undefined,
+  },
   heartbeats: createHeartbeats(),
   notes: {
     send: (note) => {
@@ -45,7 +48,10 @@ const deps: AttemptDeps = {
   },
   // Seal verification is tested separately.
   priors: NO_PRIOR_STORE,
-  vouching: createVouching({ sealer: ownSealer(), acceptUnsealedUntil: new Date('2999-01-01') }),
+  vouching: createTaskVerifier({
+    sealer: createRandomKeySealer(),
+    acceptUnsealedUntil: new Date('2999-01-01'),
+  }),
 };
 
 function taskOf(part: Partial<ActionTask> = {}, action: Partial<Action> = {}): ActionTask {
@@ -102,7 +108,7 @@ function attemptOn(info: Record<string, unknown> = {}): Server {
 }
 
 /** Runs attempts as the Temporal server does: each receives the last heartbeat details of the previous one. */
-async function series(
+async function runAttempts(
   task: ActionTask,
   handler: Handler,
 ): Promise<{ outcome: ActionOutcome; failures: unknown[] }> {
@@ -124,7 +130,7 @@ async function series(
 describe('progress notes of a running action [S3.14]', () => {
   const slow = (limit = 3, intervalMs = 5_000): ActionTask =>
     taskOf({ retry: { limit, intervalMs, backoffMultiplier: 1, maxIntervalMs: 86_400_000 } });
-  const saidIn = async (work: () => Promise<unknown>): Promise<AttemptNote[]> => {
+  const notesDuring = async (work: () => Promise<unknown>): Promise<AttemptNote[]> => {
     notes.length = 0;
     await work();
     return [...notes];
@@ -132,56 +138,56 @@ describe('progress notes of a running action [S3.14]', () => {
 
   it('report the last failure, the attempt count and the time of the next attempt', async () => {
     const before = Date.now();
-    const said = await saidIn(() =>
-      series(
+    const sent = await notesDuring(() =>
+      runAttempts(
         slow(),
         handlerOf(() => ({ ...retry(), afterMs: 86_400_000 })),
       ),
     );
-    expect(said.map(({ retryCount }) => retryCount)).toEqual([1, 2, 3]);
-    expect(said[0]).toMatchObject({ at: slow().at });
+    expect(sent.map(({ retryCount }) => retryCount)).toEqual([1, 2, 3]);
+    expect(sent[0]).toMatchObject({ at: slow().at });
     const [, next = ''] =
-      /attempt 1 of 4 failed, retrying at (\S+): answered 503/.exec(said[0]?.message ?? '') ?? [];
+      /attempt 1 of 4 failed, retrying at (\S+): answered 503/.exec(sent[0]?.message ?? '') ?? [];
     expect(Date.parse(next)).toBeGreaterThanOrEqual(before + 86_400_000);
   });
 
   it('are skipped if the retry interval is too short to read them, and stop after 100', async () => {
     expect(
-      await saidIn(() =>
-        series(
+      await notesDuring(() =>
+        runAttempts(
           slow(3, 500),
           handlerOf(() => retry()),
         ),
       ),
     ).toEqual([]);
-    const said = await saidIn(() =>
-      series(
+    const sent = await notesDuring(() =>
+      runAttempts(
         slow(120),
         handlerOf(() => retry()),
       ),
     );
-    expect(said).toHaveLength(100);
+    expect(sent).toHaveLength(100);
   });
 
   it('report what the attempt is waiting for, without duplicates', async () => {
-    const said = await saidIn(() =>
-      series(
+    const sent = await notesDuring(() =>
+      runAttempts(
         slow(0),
         handlerOf((attempt) => {
-          attempt.say('no node fits');
-          attempt.say('no node fits');
+          attempt.reportProgress('no node fits');
+          attempt.reportProgress('no node fits');
           return { kind: 'succeeded' };
         }),
       ),
     );
-    expect(said).toEqual([{ at: slow().at, message: 'no node fits' }]);
+    expect(sent).toEqual([{ at: slow().at, message: 'no node fits' }]);
   });
 });
 
 describe('attempt counting', () => {
   it('makes limit + 1 attempts, incrementing the round after each definite failure [S3.8]', async () => {
     const keys: string[] = [];
-    const { outcome, failures } = await series(
+    const { outcome, failures } = await runAttempts(
       taskOf(),
       handlerOf(({ key }) => {
         keys.push(key);
@@ -203,7 +209,7 @@ describe('attempt counting', () => {
 
   it('makes one attempt for limit 0 [S3.3]', async () => {
     const task = taskOf({ retry: { ...DEFAULT_RETRY, limit: 0 } });
-    const { outcome, failures } = await series(
+    const { outcome, failures } = await runAttempts(
       task,
       handlerOf(() => retry()),
     );
@@ -221,7 +227,7 @@ describe('attempt counting', () => {
     ['increments again once the effect has been settled', ['Unclear', 'Settled', 'Refused'], [0, 0, 1, 2]],
   ])('the round %s [S3.8]', async (_, answers, expected) => {
     const rounds: number[] = [];
-    const { outcome } = await series(
+    const { outcome } = await runAttempts(
       taskOf(),
       handlerOf(({ round }) => {
         rounds.push(round);
@@ -259,7 +265,7 @@ describe('attempt counting', () => {
 
   it('keeps the outputs of an earlier attempt and counts the retries before a success', async () => {
     let calls = 0;
-    const { outcome } = await series(
+    const { outcome } = await runAttempts(
       taskOf(),
       handlerOf(() => {
         calls += 1;
@@ -269,7 +275,7 @@ describe('attempt counting', () => {
     expect(outcome).toEqual({ phase: 'Succeeded', message: 'ok', round: 2, retryCount: 2 });
     const outputs = { httpResponse: { statusCode: 503 } };
     calls = 0;
-    const failed = await series(
+    const failed = await runAttempts(
       taskOf(),
       handlerOf(() => {
         calls += 1;
@@ -293,7 +299,7 @@ describe('attempt counting', () => {
 
   it("passes a handler's memo to the next attempt of the same round only", async () => {
     const seen: unknown[] = [];
-    await series(
+    await runAttempts(
       taskOf(),
       handlerOf((attempt) => {
         seen.push(attempt.remembered);

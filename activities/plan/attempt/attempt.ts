@@ -1,26 +1,26 @@
 /**
  * The attempt runner, which wraps every action activity. One call is one attempt. It sends heartbeats, enforces
- * timeouts, turns cancellation and shutdown into the handler's signal, and leaves retry counting to the {@link Series}.
+ * timeouts, turns cancellation and shutdown into the handler's signal, and leaves retry counting to the {@link AttemptSeries}.
  */
 import { activityInfo } from '@temporalio/activity';
 import type {
   ActionOutcome,
   ActionTask,
   CaptureOutcome,
-  NotBegun,
+  NotStarted,
   TargetsOutcome,
 } from '../../../workflows/plan/contract-tasks.js';
 import { StaleAttempt } from '../../core/abort.js';
 import { PODS_REMAIN } from './handler.js';
 import type { AbortReason } from '../../core/abort.js';
 import type { Attempt, AttemptResult, Handler } from './handler.js';
-import { dispatch, fromException, prepare } from './prepare.js';
-import type { AttemptDeps, Inherited } from './prepare.js';
-import { startPulse } from '../../core/pulse.js';
-import type { Pulse } from '../../core/pulse.js';
-import { cutMessage, resumeSeries, tryAgain } from './series.js';
-import type { Series } from './series.js';
-import { NotYetVouched, tryVouchedAgain } from './vouching.js';
+import { dispatchToHandler, exceptionToResult, prepareAttempt } from './prepare.js';
+import type { AttemptDeps, InheritedAttemptState } from './prepare.js';
+import { startAttemptMonitor } from '../../core/pulse.js';
+import type { AttemptMonitor } from '../../core/pulse.js';
+import { truncateAttemptMessage, resumeAttemptSeries, createRetryFailure } from './series.js';
+import type { AttemptSeries } from './series.js';
+import { SealNotYetVerified, retryVerificationLater } from './vouching.js';
 
 /** Timeout for one capture or settle attempt. Temporal's own timeout is one minute. */
 export const HELPER_TIMEOUT_MS = 45_000;
@@ -31,11 +31,11 @@ export async function runAction(
   handler: Handler,
   deps: AttemptDeps,
 ): Promise<ActionOutcome> {
-  const series = resumeSeries(task, deps.notes);
+  const series = resumeAttemptSeries(task, deps.notes);
   const left = series.timeLeft();
   if (left <= 0) return series.totalTimeout();
-  return attempt('act', Math.min(task.timeoutMs, left), { task, handler, deps, series }, (result, pulse) =>
-    series.conclude(result, abortReason(pulse)),
+  return attempt('act', Math.min(task.timeoutMs, left), { task, handler, deps, series }, (result, monitor) =>
+    series.conclude(result, abortReason(monitor)),
   );
 }
 
@@ -48,17 +48,17 @@ export async function settleAction(
   handler: Handler,
   deps: AttemptDeps,
 ): Promise<ActionOutcome> {
-  const series = resumeSeries(task, deps.notes);
-  return attempt('settle', HELPER_TIMEOUT_MS, { task, handler, deps, series }, (result, pulse) => {
+  const series = resumeAttemptSeries(task, deps.notes);
+  return attempt('settle', HELPER_TIMEOUT_MS, { task, handler, deps, series }, (result, monitor) => {
     switch (result.kind) {
       case 'retry':
         return settleLater(result, series, task);
       case 'interrupted':
-        throw tryAgain('Interrupted', result.message ?? 'interrupted before it was settled');
+        throw createRetryFailure('Interrupted', result.message ?? 'interrupted before it was settled');
       case 'succeeded':
       case 'skipped':
       case 'failed':
-        return series.conclude(result, abortReason(pulse));
+        return series.conclude(result, abortReason(monitor));
     }
   });
 }
@@ -69,19 +69,19 @@ export async function settleAction(
  */
 function settleLater(
   result: Extract<AttemptResult, { kind: 'retry' }>,
-  series: Series,
+  series: AttemptSeries,
   task: ActionTask,
 ): ActionOutcome {
   const { stop } = task;
   const { memo } = series.progress;
   if (result.reason === PODS_REMAIN) {
     series.remember({ ...memo, failed: 0 });
-    throw tryAgain(result.reason, result.message, 1);
+    throw createRetryFailure(result.reason, result.message, 1);
   }
   const failed = Number(memo?.failed ?? 0) + 1;
   series.remember({ ...memo, failed });
   if (stop === undefined || failed < stop.tries)
-    throw tryAgain(result.reason, result.message, result.afterMs);
+    throw createRetryFailure(result.reason, result.message, result.afterMs);
   const { reason, outputs } = result;
   return series.conclude(
     {
@@ -103,23 +103,23 @@ export async function captureAction(
 ): Promise<CaptureOutcome> {
   if (handler.capture === undefined) return { kind: 'none' };
   return prepareEffect(task, deps, {
-    look: async (attempt) => (await handler.capture?.(attempt)) ?? { kind: 'none' },
-    cut: 'interrupted before the state was recorded',
+    run: async (attempt) => (await handler.capture?.(attempt)) ?? { kind: 'none' },
+    interruptedMessage: 'interrupted before the state was recorded',
   });
 }
 
 /** Finds the target clusters of a per-cluster action. */
-export async function targetsAction(
+export async function findActionTargets(
   task: ActionTask,
   handler: Handler,
   deps: AttemptDeps,
 ): Promise<TargetsOutcome> {
   const outcome = await prepareEffect(task, deps, {
-    look: (attempt) => {
+    run: (attempt) => {
       if (handler.targets === undefined) throw new Error(`an action of type ${task.type} has no clusters`);
       return handler.targets(attempt);
     },
-    cut: 'interrupted before the clusters were known',
+    interruptedMessage: 'interrupted before the clusters were known',
   });
   if (outcome.kind !== 'clusters') return outcome;
   return { ...outcome, clusters: outcome.clusters.map((target) => deps.vouching.cluster(task, target)) };
@@ -129,28 +129,31 @@ export async function targetsAction(
 async function prepareEffect<T extends { kind: string }>(
   task: ActionTask,
   deps: AttemptDeps,
-  options: { look: (attempt: Attempt) => Promise<T>; cut: string },
-): Promise<T | NotBegun> {
-  const series = resumeSeries(task, deps.notes);
-  const pulse = pulseOf(series, HELPER_TIMEOUT_MS, deps);
+  options: { run: (attempt: Attempt) => Promise<T>; interruptedMessage: string },
+): Promise<T | NotStarted> {
+  const series = resumeAttemptSeries(task, deps.notes);
+  const monitor = startSeriesMonitor(series, HELPER_TIMEOUT_MS, deps);
   let result: AttemptResult;
   try {
-    let looked: T | undefined;
-    const done = await byFreshPolicies<{ kind: string; reason?: string; effect?: string }>(deps, async () => {
-      const prepared = await prepare(task, 'capture', pulse, inherited(series), deps);
-      looked = undefined;
-      if (!('attempt' in prepared)) return prepared;
-      looked = await options.look(prepared.attempt);
-      return looked;
-    });
-    if (looked !== undefined) return cutShort(looked);
+    let output: T | undefined;
+    const done = await retryWithFreshPolicies<{ kind: string; reason?: string; effect?: string }>(
+      deps,
+      async () => {
+        const prepared = await prepareAttempt(task, 'capture', monitor, inheritedFromSeries(series), deps);
+        output = undefined;
+        if (!('attempt' in prepared)) return prepared;
+        output = await options.run(prepared.attempt);
+        return output;
+      },
+    );
+    if (output !== undefined) return withTruncatedMessage(output);
     result = done as AttemptResult;
   } catch (error) {
-    result = readError(error, task, pulse, deps);
+    result = handleAttemptError(error, task, monitor, deps);
   } finally {
-    pulse.stop();
+    monitor.stop();
   }
-  return notBegun(result, pulse, options.cut);
+  return toNotBegunOutcome(result, monitor, options.interruptedMessage);
 }
 
 /**
@@ -159,68 +162,72 @@ async function prepareEffect<T extends { kind: string }>(
  * @param interruptedMessage the message to use if it was interrupted
  * @throws ApplicationFailure if it must be retried
  */
-export function notBegun(result: AttemptResult, pulse: Pulse, cut: string): NotBegun {
+export function toNotBegunOutcome(
+  result: AttemptResult,
+  monitor: AttemptMonitor,
+  interruptedMessage: string,
+): NotStarted {
   switch (result.kind) {
     case 'skipped':
     case 'failed':
-      return { kind: result.kind, reason: result.reason, message: cutMessage(result.message) };
+      return { kind: result.kind, reason: result.reason, message: truncateAttemptMessage(result.message) };
     case 'retry':
-      throw tryAgain(result.reason, result.message, result.afterMs);
+      throw createRetryFailure(result.reason, result.message, result.afterMs);
     case 'interrupted':
-      if (abortReason(pulse) === 'cancelled') {
+      if (abortReason(monitor) === 'cancelled') {
         return { kind: 'failed', reason: 'Cancelled', message: 'cancelled before anything was changed' };
       }
-      throw tryAgain('Interrupted', cut);
+      throw createRetryFailure('Interrupted', interruptedMessage);
     case 'succeeded':
       throw new Error('a preparatory step unexpectedly returned an action result');
   }
 }
 
-const cutShort = <T extends { kind: string; message?: string }>(outcome: T): T =>
-  outcome.message === undefined ? outcome : { ...outcome, message: cutMessage(outcome.message) };
+const withTruncatedMessage = <T extends { kind: string; message?: string }>(outcome: T): T =>
+  outcome.message === undefined ? outcome : { ...outcome, message: truncateAttemptMessage(outcome.message) };
 
 interface Work {
   task: ActionTask;
   handler: Handler;
   deps: AttemptDeps;
-  series: Series;
+  series: AttemptSeries;
 }
 
 async function attempt(
   method: 'act' | 'settle',
   timeoutMs: number,
   work: Work,
-  conclude: (result: AttemptResult, pulse: Pulse) => ActionOutcome,
+  conclude: (result: AttemptResult, monitor: AttemptMonitor) => ActionOutcome,
 ): Promise<ActionOutcome> {
   const { task, handler, deps, series } = work;
-  const pulse = pulseOf(series, timeoutMs, deps);
+  const monitor = startSeriesMonitor(series, timeoutMs, deps);
   try {
     let result: AttemptResult;
     try {
-      let hasLooked = false;
-      result = await byFreshPolicies(deps, async () => {
-        const prepared = await prepare(task, method, pulse, inherited(series), deps);
-        hasLooked = 'attempt' in prepared;
-        return 'attempt' in prepared ? carryOut(handler, method, prepared.attempt) : prepared;
+      let handlerRan = false;
+      result = await retryWithFreshPolicies(deps, async () => {
+        const prepared = await prepareAttempt(task, method, monitor, inheritedFromSeries(series), deps);
+        handlerRan = 'attempt' in prepared;
+        return 'attempt' in prepared ? runHandler(handler, method, prepared.attempt) : prepared;
       });
-      if (method === 'settle' && !hasLooked) result = notFoundOut(result);
+      if (method === 'settle' && !handlerRan) result = withUnknownEffect(result);
     } catch (error) {
-      result = readError(error, task, pulse, deps);
-      if (method === 'settle') result = notFoundOut(result);
+      result = handleAttemptError(error, task, monitor, deps);
+      if (method === 'settle') result = withUnknownEffect(result);
     }
-    return deps.vouching.outcome(task, conclude(result, pulse));
+    return deps.vouching.outcome(task, conclude(result, monitor));
   } finally {
-    pulse.stop();
+    monitor.stop();
   }
 }
 
 /** An action's result is reported in its execution's status. It is also logged at debug level for troubleshooting. */
-async function carryOut(
+async function runHandler(
   handler: Handler,
   method: 'act' | 'settle',
   prepared: Attempt,
 ): Promise<AttemptResult> {
-  const result = await dispatch(handler, method, prepared);
+  const result = await dispatchToHandler(handler, method, prepared);
   const { kind } = result;
   const attempt = activityInfo().attempt;
   prepared.log.debug(
@@ -231,7 +238,7 @@ async function carryOut(
 }
 
 /** An effect that cannot be checked may have happened, so a failure to settle never means that there was no effect. */
-const notFoundOut = (result: AttemptResult): AttemptResult =>
+const withUnknownEffect = (result: AttemptResult): AttemptResult =>
   result.kind === 'failed'
     ? {
         ...result,
@@ -241,34 +248,42 @@ const notFoundOut = (result: AttemptResult): AttemptResult =>
     : result;
 
 /** Policies are cached for a few seconds, so a rejection is retried once with freshly read policies. */
-async function byFreshPolicies<T extends { kind: string; reason?: string; effect?: string }>(
+async function retryWithFreshPolicies<T extends { kind: string; reason?: string; effect?: string }>(
   { policies }: AttemptDeps,
   work: () => Promise<T>,
 ): Promise<T> {
   const result = await work();
   const isHarmless = result.effect === undefined || result.effect === 'None';
   if (result.kind !== 'failed' || result.reason !== 'PolicyRefused' || !isHarmless) return result;
-  policies.forget();
+  policies.invalidate();
   return work();
 }
 
 /** Converts an error thrown in an attempt into a result. A stale attempt is retried. */
-export function readError(error: unknown, task: ActionTask, pulse: Pulse, deps: AttemptDeps): AttemptResult {
+export function handleAttemptError(
+  error: unknown,
+  task: ActionTask,
+  monitor: AttemptMonitor,
+  deps: AttemptDeps,
+): AttemptResult {
   // The current attempt continues the work. This one is not counted.
-  if (error instanceof StaleAttempt) throw tryAgain('StaleAttempt', error.message, 1);
-  if (error instanceof NotYetVouched) {
+  if (error instanceof StaleAttempt) throw createRetryFailure('StaleAttempt', error.message, 1);
+  if (error instanceof SealNotYetVerified) {
     if (activityInfo().attempt === 1) deps.notes.send({ at: task.at, message: error.message });
-    throw tryVouchedAgain(error);
+    throw retryVerificationLater(error);
   }
-  return fromException(error, task, pulse, deps.log);
+  return exceptionToResult(error, task, monitor, deps.log);
 }
 
 /** Starts the monitor for an attempt. Each heartbeat carries the progress that the next attempt needs. */
-export const pulseOf = (series: Series, timeoutMs: number, { heartbeats }: AttemptDeps): Pulse =>
-  startPulse({ timeoutMs, details: () => ({ ...series.progress }), heartbeats });
+export const startSeriesMonitor = (
+  series: AttemptSeries,
+  timeoutMs: number,
+  { heartbeats }: AttemptDeps,
+): AttemptMonitor => startAttemptMonitor({ timeoutMs, details: () => ({ ...series.progress }), heartbeats });
 
 /** The state that this attempt inherits from earlier attempts. */
-export const inherited = (series: Series): Inherited => ({
+export const inheritedFromSeries = (series: AttemptSeries): InheritedAttemptState => ({
   round: series.progress.round,
   attempt: series.attempt,
   failures: series.progress.failures,
@@ -277,5 +292,5 @@ export const inherited = (series: Series): Inherited => ({
 });
 
 /** The abort reason, or undefined if the signal is not aborted. */
-const abortReason = (pulse: Pulse): AbortReason | undefined =>
-  pulse.signal.aborted ? (pulse.signal.reason as AbortReason) : undefined;
+const abortReason = (monitor: AttemptMonitor): AbortReason | undefined =>
+  monitor.signal.aborted ? (monitor.signal.reason as AbortReason) : undefined;

@@ -3,17 +3,23 @@ import type { ObjectReference } from '../../../api/core/schema.js';
 import type { ActionOutputs } from '../../../api/plan/types.js';
 import { describeKey } from '../../../kube/object.js';
 import type { CleanupOutcome, CleanupTask } from '../../../workflows/plan/contract-tasks.js';
-import { HELPER_TIMEOUT_MS, inherited, notBegun, pulseOf, readError } from './attempt.js';
+import {
+  HELPER_TIMEOUT_MS,
+  inheritedFromSeries,
+  toNotBegunOutcome,
+  startSeriesMonitor,
+  handleAttemptError,
+} from './attempt.js';
 import { PODS_REMAIN } from './handler.js';
 import type { Attempt, AttemptResult, Handler, Leftover } from './handler.js';
 import { deleteObject } from '../objects/object-delete.js';
-import { keyIn } from '../objects/objects.js';
-import { prepare } from './prepare.js';
+import { keyFromReference } from '../objects/objects.js';
+import { prepareAttempt } from './prepare.js';
 import type { AttemptDeps } from './prepare.js';
-import { resumeSeries } from './series.js';
+import { resumeAttemptSeries } from './series.js';
 
 /** Maximum wait for a hook's object to be deleted (S1.22). */
-const GONE_MS = 120_000;
+const DELETE_WAIT_MS = 120_000;
 
 type Done = Extract<CleanupOutcome, { kind: 'done' }>;
 
@@ -27,24 +33,26 @@ export async function cleanUpAction(
   handler: Handler,
   deps: AttemptDeps,
 ): Promise<CleanupOutcome> {
-  const series = resumeSeries(task, deps.notes);
-  const pulse = pulseOf(series, HELPER_TIMEOUT_MS, deps);
+  const series = resumeAttemptSeries(task, deps.notes);
+  const monitor = startSeriesMonitor(series, HELPER_TIMEOUT_MS, deps);
   let result: AttemptResult | Done;
   try {
     // The hook's `when` is evaluated only before the hook. Afterward, the caller knows that it was true.
     const method = task.moment === 'before' ? 'capture' : 'settle';
-    const prepared = await prepare(task, method, pulse, inherited(series), deps);
+    const prepared = await prepareAttempt(task, method, monitor, inheritedFromSeries(series), deps);
     result = 'attempt' in prepared ? await cleanUp(task, prepared.attempt, handler) : prepared;
   } catch (error) {
-    result = readError(error, task, pulse, deps);
+    result = handleAttemptError(error, task, monitor, deps);
   } finally {
-    pulse.stop();
+    monitor.stop();
   }
-  return result.kind === 'done' ? result : notBegun(result, pulse, 'interrupted before it was cleaned up');
+  return result.kind === 'done'
+    ? result
+    : toNotBegunOutcome(result, monitor, 'interrupted before it was cleaned up');
 }
 
 async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): Promise<AttemptResult | Done> {
-  const found = task.moment === 'before' ? await handler.leftovers?.(attempt) : madeBy(task.made);
+  const found = task.moment === 'before' ? await handler.leftovers?.(attempt) : listCreatedObjects(task.made);
   if (found === undefined) return { kind: 'done' };
   if ('kind' in found) return found;
   const removed: string[] = [];
@@ -54,7 +62,7 @@ async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): P
       { key, uid },
       {
         signal: attempt.signal,
-        finalizerWaitMs: GONE_MS,
+        finalizerWaitMs: DELETE_WAIT_MS,
         deadline: attempt.deadline,
         beforeEffect: () => attempt.beforeEffect(),
       },
@@ -68,12 +76,12 @@ async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): P
     if (deletion.kind === 'deleted') removed.push(describeKey(key));
   }
   const stopUnconfirmed: string[] = [];
-  for (const { outlived } of found) {
-    const pods = await outlived?.();
+  for (const { waitForPods } of found) {
+    const pods = await waitForPods?.();
     if (pods?.kind === 'waiting') {
       return attempt.signal.reason === 'timeout'
-        ? { kind: 'retry', reason: PODS_REMAIN, message: pods.said, round: 'Unclear', afterMs: 1 }
-        : { kind: 'interrupted', message: pods.said, effect: 'None' };
+        ? { kind: 'retry', reason: PODS_REMAIN, message: pods.message, round: 'Unclear', afterMs: 1 }
+        : { kind: 'interrupted', message: pods.message, effect: 'None' };
     }
     if (pods?.kind === 'unconfirmed') stopUnconfirmed.push(...pods.places);
   }
@@ -85,11 +93,11 @@ async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): P
 }
 
 /** The objects that an action created, in reverse order. */
-function madeBy({ created = [], jobRef }: ActionOutputs = {}): Leftover[] {
+function listCreatedObjects({ created = [], jobRef }: ActionOutputs = {}): Leftover[] {
   const job: ObjectReference[] =
     jobRef === undefined ? [] : [{ ...jobRef, apiVersion: 'batch/v1', kind: 'Job' }];
   return [...job, ...created].reverse().flatMap((reference) => {
-    const key = keyIn(reference);
+    const key = keyFromReference(reference);
     // Without a UID, the name may refer to a different object by now.
     return key === undefined || reference.uid === undefined ? [] : [{ key, uid: reference.uid }];
   });
@@ -101,6 +109,6 @@ function madeBy({ created = [], jobRef }: ActionOutputs = {}): Leftover[] {
  */
 export function hookId({ run, at, name }: Pick<Attempt['task'], 'run' | 'at' | 'name'>): string {
   const { namespace, name: plan } = run.plan;
-  const place = JSON.stringify([namespace, plan, at.stage, at.workflow, name]);
-  return createHash('sha256').update(place).digest('hex').slice(0, 32);
+  const position = JSON.stringify([namespace, plan, at.stage, at.workflow, name]);
+  return createHash('sha256').update(position).digest('hex').slice(0, 32);
 }

@@ -2,11 +2,11 @@ import { parseDuration } from '../../../api/core/duration.js';
 import { RenderError, renderString } from '../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../api/plan/template/render.js';
 import type { Action } from '../../../api/plan/types.js';
-import type { ActionTask, Decision } from '../../../workflows/plan/contract-tasks.js';
-import { judge, readAction } from './prepare.js';
+import type { ActionTask, StepDecision } from '../../../workflows/plan/contract-tasks.js';
+import { checkActionWhen, readAction } from './prepare.js';
 import type { AttemptDeps } from './prepare.js';
 import { SnapshotError } from './snapshots.js';
-import { NotVouched, NotYetVouched, tryVouchedAgain } from './vouching.js';
+import { SealRejected, SealNotYetVerified, retryVerificationLater } from './vouching.js';
 
 /**
  * Prepares a step that workflow code executes itself: evaluates `when` and renders the step's placeholders.
@@ -16,10 +16,10 @@ import { NotVouched, NotYetVouched, tryVouchedAgain } from './vouching.js';
 export async function decideStep(
   given: ActionTask,
   deps: Pick<AttemptDeps, 'snapshots' | 'vouching'>,
-): Promise<Decision> {
+): Promise<StepDecision> {
   try {
     const { task, action, scope } = await readAction(await deps.vouching.task(given), deps);
-    const unmet = action.when === undefined ? undefined : judge(action.when, task, scope);
+    const unmet = action.when === undefined ? undefined : checkActionWhen(action.when, task, scope);
     if (unmet !== undefined) return { kind: unmet.kind, reason: unmet.reason, message: unmet.message };
     return action.type === 'Approval' ? decideApproval(action, scope) : decideWait(action, scope);
   } catch (error) {
@@ -29,13 +29,13 @@ export async function decideStep(
     if (error instanceof SnapshotError) {
       return { kind: 'failed', reason: 'SnapshotLost', message: error.message };
     }
-    if (error instanceof NotVouched) return { kind: 'failed', reason: 'NotSealed', message: error.message };
-    if (error instanceof NotYetVouched) throw tryVouchedAgain(error);
+    if (error instanceof SealRejected) return { kind: 'failed', reason: 'NotSealed', message: error.message };
+    if (error instanceof SealNotYetVerified) throw retryVerificationLater(error);
     throw error;
   }
 }
 
-function decideApproval({ name, approval }: Action, scope: RenderScope): Decision {
+function decideApproval({ name, approval }: Action, scope: RenderScope): StepDecision {
   if (approval === undefined) {
     return { kind: 'failed', reason: 'InvalidAction', message: `action "${name}" has no "approval" block` };
   }
@@ -51,7 +51,7 @@ function decideApproval({ name, approval }: Action, scope: RenderScope): Decisio
   };
 }
 
-function decideWait({ name, wait }: Action, scope: RenderScope): Decision {
+function decideWait({ name, wait }: Action, scope: RenderScope): StepDecision {
   const text = renderString(wait?.duration ?? '', scope);
   const ms = parseDuration(text);
   if (ms !== undefined) return { kind: 'timer', ms };

@@ -1,11 +1,11 @@
 import { unpackPhases } from '../../../api/plan/snapshot/packed-phases.js';
-import { stageParameters } from '../../../api/plan/snapshot/snapshot.js';
+import { mergeStageParameters } from '../../../api/plan/snapshot/snapshot.js';
 import { evaluateWhen } from '../../../api/plan/when/when.js';
 import type { WhenScope } from '../../../api/plan/when/when.js';
 import type { AttemptDeps } from './prepare.js';
 import { SnapshotError } from './snapshots.js';
 import type { SnapshotStore } from './snapshots.js';
-import { NotVouched, NotYetVouched, tryVouchedAgain } from './vouching.js';
+import { SealRejected, SealNotYetVerified, retryVerificationLater } from './vouching.js';
 import type { EvaluateOutcome, EvaluateTask } from '../../../workflows/plan/contract-tasks.js';
 
 /**
@@ -20,7 +20,7 @@ export async function evaluateStage(
   const { run, stage } = task;
   try {
     await vouching.run(run, stage ?? 0);
-    const { params, phases } = await valuesOf(task, snapshots);
+    const { params, phases } = await loadWhenInputs(task, snapshots);
     return evaluateWhen(task.expression, {
       params,
       outputs: {},
@@ -30,14 +30,14 @@ export async function evaluateStage(
       operation: run.operation,
     });
   } catch (error) {
-    if (error instanceof NotVouched || error instanceof SnapshotError) return { error: error.message };
-    if (error instanceof NotYetVouched) throw tryVouchedAgain(error);
+    if (error instanceof SealRejected || error instanceof SnapshotError) return { error: error.message };
+    if (error instanceof SealNotYetVerified) throw retryVerificationLater(error);
     throw error;
   }
 }
 
 /** The condition's inputs. Values that are not in the task are read from the snapshot. */
-async function valuesOf(
+async function loadWhenInputs(
   { run, params, phases, packedPhases }: EvaluateTask,
   snapshots: SnapshotStore,
 ): Promise<Pick<WhenScope, 'params' | 'phases'>> {
@@ -45,7 +45,7 @@ async function valuesOf(
   const snapshot = await snapshots.read(run.snapshot);
   const names = snapshot.plan.spec.stages.map(({ name }) => name);
   return {
-    params: params ?? stageParameters(snapshot).values,
+    params: params ?? mergeStageParameters(snapshot).values,
     phases: packedPhases === undefined ? phases : unpackPhases(packedPhases, names),
   };
 }

@@ -39,7 +39,7 @@ export interface Attempt {
    * Client for the management cluster, with the controller's identity. Only for resources of the run itself, such as
    * the plan's Secrets.
    */
-  home: KubeClient;
+  management: KubeClient;
   /** Stores the state of objects before and after actions. */
   priors: PriorStore;
   /** Whether an earlier attempt or round may already have done part of the work. */
@@ -58,7 +58,7 @@ export interface Attempt {
    * Reports in status what this attempt is waiting for. Use it for things that a user can act on. A message is dropped
    * if it repeats the last one, follows it within two seconds, or exceeds twenty per attempt.
    */
-  say(message: string): void;
+  reportProgress(message: string): void;
   /**
    * Stores a small memo for later attempts of the same action, replacing the previous one. Best effort: it is lost if
    * the worker dies within about a second.
@@ -78,17 +78,17 @@ export const PODS_REMAIN = 'PodsRemain';
  * The state of a stopped Job's pods: gone or terminal (`quiet`), still being waited for (`waiting`), or past the wait
  * limit (`unconfirmed`). `places` lists what may still be running.
  */
-export type PodsEnd =
+export type PodsStopState =
   | { kind: 'quiet' }
-  | { kind: 'waiting'; said: string }
-  | { kind: 'unconfirmed'; places: string[]; said: string };
+  | { kind: 'waiting'; message: string }
+  | { kind: 'unconfirmed'; places: string[]; message: string };
 
 /** An object to delete. */
 export interface Leftover {
   key: ObjectKey;
   uid?: string | undefined;
   /** Waits for the pods of a Job that had not finished, which outlive the Job. */
-  outlived?: () => Promise<PodsEnd>;
+  waitForPods?: () => Promise<PodsStopState>;
 }
 
 /** How an attempt ended. The attempt runner decides whether to retry. */
@@ -111,9 +111,9 @@ export type AttemptResult =
   | (RetryableFailure & { outputs?: ActionOutputs });
 
 /** The writes that an action would send to the Kubernetes API, in order, or why they cannot be determined. */
-export type Writes = { ok: true; tasks: ObjectTask[]; warning?: string } | ({ ok: false } & Refusal);
+export type PlannedWrites = { ok: true; tasks: ObjectTask[]; warning?: string } | ({ ok: false } & Refusal);
 
-export interface LookOptions {
+export interface HandlerPreflightOptions {
   /** Whether the workers' egress lists may differ from those known here. */
   listsUnknown: boolean;
 }
@@ -140,12 +140,12 @@ export interface Handler {
    * Renders what {@link Handler.run} would write, without any effect. Absent for types that do not write to the
    * Kubernetes API.
    */
-  writes?(attempt: Attempt): Promise<Writes>;
+  writes?(attempt: Attempt): Promise<PlannedWrites>;
   /**
    * Runs a preflight check without side effects. Absent for types that use {@link Handler.writes} instead, or that
    * change nothing.
    */
-  look?(attempt: Attempt, options: LookOptions): Promise<Finding>;
+  look?(attempt: Attempt, options: HandlerPreflightOptions): Promise<Finding>;
   /** Lists the objects that would block a hook from being created. Absent for types that create nothing. */
   leftovers?(attempt: Attempt): Promise<Leftover[] | Extract<AttemptResult, { kind: 'failed' }>>;
 }
@@ -153,4 +153,4 @@ export interface Handler {
 /** A handler whose writes are dry-run during preflight. */
 export type WritingHandler = Handler & Required<Pick<Handler, 'writes'>>;
 /** A handler with its own preflight check. */
-export type LookingHandler = Handler & Required<Pick<Handler, 'look'>>;
+export type PreflightHandler = Handler & Required<Pick<Handler, 'look'>>;

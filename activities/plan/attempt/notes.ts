@@ -4,7 +4,7 @@ import { PLAN_SIGNALS } from '../../../workflows/plan/contract.js';
 import type { AttemptNote } from '../../../workflows/plan/contract-tasks.js';
 
 /** Sends progress messages from a running activity to its workflow. */
-export interface Notes {
+export interface NoteSender {
   /** Best effort: a lost note is simply not shown, and nothing depends on it. Returns immediately and never throws. */
   send(note: AttemptNote): void;
 }
@@ -13,7 +13,7 @@ export interface Notes {
 const DEADLINE_MS = 2_000;
 
 /** Sends notes as signals. */
-export function createNotes(client: Client): Notes {
+export function createNoteSender(client: Client): NoteSender {
   return {
     send(note) {
       const { workflowExecution } = activityInfo();

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
-import { createPolicies, guarded } from './policies.js';
+import { createPolicyCache, withPolicyGuard } from './policies.js';
 import { policyFor } from '../../../api/plan/policy.js';
 
 beforeEach(() => {
@@ -11,47 +11,47 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-const gone = new KubeError('down', { code: 0, reason: 'Unreachable' });
+const unreachable = new KubeError('down', { code: 0, reason: 'Unreachable' });
 const role = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role', metadata: { name: 'r' } };
 
 it('caches policies for five seconds, or until they are invalidated', async () => {
   const list = vi.fn().mockResolvedValue({ items: [] });
-  const policies = createPolicies({ list } as unknown as KubeClient);
-  await Promise.all([policies.of('a'), policies.of('b')]);
-  await policies.of('a');
+  const policies = createPolicyCache({ list } as unknown as KubeClient);
+  await Promise.all([policies.forNamespace('a'), policies.forNamespace('b')]);
+  await policies.forNamespace('a');
   expect(list).toHaveBeenCalledTimes(1);
   vi.advanceTimersByTime(5001);
-  await policies.of('a');
+  await policies.forNamespace('a');
   expect(list).toHaveBeenCalledTimes(2);
-  policies.forget();
+  policies.invalidate();
   list.mockResolvedValue({ items: [{ spec: { allow: ['RBAC'] } }] });
-  expect((await policies.of('a')).refuseObject(role)).toBeUndefined();
+  expect((await policies.forNamespace('a')).refuseObject(role)).toBeUndefined();
 });
 
 it('uses cached policies while the API server is unavailable, and fails if there are none', async () => {
-  const list = vi.fn().mockRejectedValue(gone);
-  const policies = createPolicies({ list } as unknown as KubeClient);
-  await expect(policies.of('a')).rejects.toBe(gone);
+  const list = vi.fn().mockRejectedValue(unreachable);
+  const policies = createPolicyCache({ list } as unknown as KubeClient);
+  await expect(policies.forNamespace('a')).rejects.toBe(unreachable);
   list.mockResolvedValueOnce({ items: [{ spec: { hosts: [] } }] });
-  await policies.of('a');
+  await policies.forNamespace('a');
   vi.advanceTimersByTime(5001);
-  expect((await policies.of('a')).refuseHost('x', 443)).toContain('not among the hosts');
-  policies.forget();
+  expect((await policies.forNamespace('a')).refuseHost('x', 443)).toContain('not among the hosts');
+  policies.invalidate();
   const forbidden = new KubeError('no', { code: 403, reason: 'Forbidden' });
   list.mockRejectedValueOnce(forbidden);
-  await expect(policies.of('a')).rejects.toBe(forbidden);
+  await expect(policies.forNamespace('a')).rejects.toBe(forbidden);
 });
 
 it('applies no policies if the DRPolicy CRD is not installed', async () => {
   const list = vi.fn().mockRejectedValue(new KubeError('?', { code: 404, reason: 'KindNotFound' }));
-  const policy = await createPolicies({ list } as unknown as KubeClient).of('a');
+  const policy = await createPolicyCache({ list } as unknown as KubeClient).forNamespace('a');
   expect(policy.refuseHost('x', 443)).toBeUndefined();
   expect(policy.refuseObject(role)).toContain('refused as RBAC');
 });
 
 it('guards every kind of write, but no reads', async () => {
   const sent = vi.fn().mockResolvedValue(undefined);
-  const kube = guarded(
+  const kube = withPolicyGuard(
     {
       create: sent,
       replace: sent,

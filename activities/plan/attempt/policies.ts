@@ -7,23 +7,23 @@ import { isRetryable, KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 
 /** Provides the current policy for a namespace. */
-export interface Policies {
+export interface PolicyCache {
   /**
    * While the API server is unavailable, the last policies read stay in effect. A failover must not wait just to read
    * the same policies again.
    *
    * @throws KubeError if the policies could not be read at all, in which case the action does nothing
    */
-  of(namespace: string): Promise<Policy>;
+  forNamespace(namespace: string): Promise<Policy>;
   /** Forces a fresh read next time, so that nothing is rejected based on outdated policies. */
-  forget(): void;
+  invalidate(): void;
 }
 
 /** Maximum time before a policy change takes effect. */
-const FRESH_MS = 5000;
+const CACHE_TTL_MS = 5000;
 
 /** Reads policies with the controller's own permissions. */
-export function createPolicies(kube: KubeClient): Policies {
+export function createPolicyCache(kube: KubeClient): PolicyCache {
   let reading: { at: number; specs: Promise<DRPolicySpec[]> } | undefined;
   let last: DRPolicySpec[] | undefined;
   async function read(): Promise<DRPolicySpec[]> {
@@ -39,8 +39,8 @@ export function createPolicies(kube: KubeClient): Policies {
     }
   }
   return {
-    async of(namespace) {
-      if (reading === undefined || Date.now() - reading.at > FRESH_MS) {
+    async forNamespace(namespace) {
+      if (reading === undefined || Date.now() - reading.at > CACHE_TTL_MS) {
         const specs = read();
         reading = { at: Date.now(), specs };
         specs.catch(() => {
@@ -49,7 +49,7 @@ export function createPolicies(kube: KubeClient): Policies {
       }
       return policyFor(namespace, await reading.specs);
     },
-    forget() {
+    invalidate() {
       reading = undefined;
     },
   };
@@ -59,7 +59,7 @@ export function createPolicies(kube: KubeClient): Policies {
  * Wraps a client so that it rejects any write that the policy forbids, whoever the caller is. Only kinds are checked,
  * not operations, so the steps of an allowed operation, such as its undo, are allowed too.
  */
-export function guarded(kube: KubeClient, policy: Policy): KubeClient {
+export function withPolicyGuard(kube: KubeClient, policy: Policy): KubeClient {
   const check = (object: Record<string, unknown>): void => {
     const why = policy.refuseObject(object);
     if (why !== undefined) throw new KubeError(why, { code: 422, reason: 'PolicyRefused' });
@@ -92,6 +92,6 @@ export function guarded(kube: KubeClient, policy: Policy): KubeClient {
       check(keyed(key, undefined));
       return kube.delete(key, options);
     },
-    as: (who) => guarded(kube.as(who), policy),
+    as: (who) => withPolicyGuard(kube.as(who), policy),
   };
 }

@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { errorMessage } from '../../../api/core/errors.js';
 import { managesFields } from '../../../api/plan/actions/action-defaults.js';
-import { actionInScope, judgeWhen } from '../../../api/plan/actions/action-scope.js';
+import { resolveActionScope, evaluateActionWhen } from '../../../api/plan/actions/action-scope.js';
 import type { ActionInScope } from '../../../api/plan/actions/action-scope.js';
 import { FIELD_MANAGER } from '../../../api/core/group.js';
 import { withNamedPhases } from '../../../api/plan/snapshot/named-phases.js';
@@ -15,42 +15,42 @@ import { KubeError } from '../../../kube/error.js';
 import { undoneUid } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
 import type { Attempt, AttemptResult, Handler, Memo } from './handler.js';
-import { actAs, identityName } from './run-identity.js';
-import { confirmed } from '../../core/identity.js';
+import { clientForRun, runIdentityName } from './run-identity.js';
+import { withIdentityCheck } from '../../core/identity.js';
 import type { ConfirmIdentity } from '../../core/identity.js';
 import type { Heartbeats } from '../../core/heartbeats.js';
 import { fromKubeError } from '../../core/kube-errors.js';
-import type { Notes } from './notes.js';
-import type { Pulse } from '../../core/pulse.js';
-import type { Targets } from './target.js';
-import { guarded } from './policies.js';
-import type { Policies } from './policies.js';
-import { cutMessage } from './series.js';
+import type { NoteSender } from './notes.js';
+import type { AttemptMonitor } from '../../core/pulse.js';
+import type { TargetConnector } from './target.js';
+import { withPolicyGuard } from './policies.js';
+import type { PolicyCache } from './policies.js';
+import { truncateAttemptMessage } from './series.js';
 import { SnapshotError } from './snapshots.js';
 import type { SnapshotStore } from './snapshots.js';
 import type { PriorStore } from '../objects/prior.js';
-import { NotVouched } from './vouching.js';
-import type { Vouching } from './vouching.js';
+import { SealRejected } from './vouching.js';
+import type { TaskVerifier } from './vouching.js';
 
 /** Dependencies shared by all attempts. */
 export interface AttemptDeps {
   /** Kubernetes client with the controller's own identity. */
   kube: KubeClient;
   snapshots: SnapshotStore;
-  targets: Targets;
+  targets: TargetConnector;
   log: Logger;
   /** Whether a plan without a service account runs with the controller's identity. */
   controllerIdentity: boolean;
   confirmIdentity: ConfirmIdentity;
-  policies: Policies;
+  policies: PolicyCache;
   heartbeats: Heartbeats;
-  notes: Notes;
-  vouching: Vouching;
+  notes: NoteSender;
+  vouching: TaskVerifier;
   priors: PriorStore;
 }
 
 /** The state that an attempt inherits from earlier attempts. */
-export interface Inherited {
+export interface InheritedAttemptState {
   round: number;
   /** The number of this attempt, starting at 1. */
   attempt: number;
@@ -61,7 +61,7 @@ export interface Inherited {
 }
 
 /** The handler method to call. For an undo with a custom rollback, `act` runs that rollback. */
-export type Method = 'act' | 'settle' | 'capture';
+export type HandlerMethod = 'act' | 'settle' | 'capture';
 
 type Final = Extract<AttemptResult, { kind: 'failed' | 'skipped' }>;
 
@@ -72,35 +72,35 @@ type Final = Extract<AttemptResult, { kind: 'failed' | 'skipped' }>;
  * @returns the attempt, or the action's final result if it must not run
  * @throws SealRejected or SealNotYetVerified if the task cannot be verified
  */
-export async function prepare(
+export async function prepareAttempt(
   given: ActionTask,
-  method: Method,
-  pulse: Pulse,
-  inherited: Inherited,
+  method: HandlerMethod,
+  monitor: AttemptMonitor,
+  inherited: InheritedAttemptState,
   deps: AttemptDeps,
 ): Promise<{ attempt: Attempt } | Final> {
   const { task, action, scope, custom, manager } = await readAction(await deps.vouching.task(given), deps);
   const { run } = task;
   const conditional = method !== 'settle' && (task.direction === 'forward' || custom);
   if (conditional && action.when !== undefined) {
-    const unmet = judge(action.when, task, scope);
+    const unmet = checkActionWhen(action.when, task, scope);
     if (unmet !== undefined) return unmet;
   }
 
-  const identity = actAs(run, deps.kube, deps.controllerIdentity);
+  const identity = clientForRun(run, deps.kube, deps.controllerIdentity);
   if (!identity.ok) {
     return { kind: 'failed', reason: 'NoServiceAccount', message: identity.message, effect: 'None' };
   }
-  const policy = await deps.policies.of(run.plan.namespace);
+  const policy = await deps.policies.forNamespace(run.plan.namespace);
   const refused = policy.refuseAccount(run.serviceAccountName);
   if (refused !== undefined) return policyRefused(refused);
   let { kube } = identity;
-  let who = identityName(run);
+  let who = runIdentityName(run);
   if (run.serviceAccountName !== undefined) {
-    kube = confirmed(kube, who, { confirm: deps.confirmIdentity, signal: pulse.signal });
+    kube = withIdentityCheck(kube, who, { confirm: deps.confirmIdentity, signal: monitor.signal });
   }
   if (action.target !== undefined) {
-    const reader = { kube, namespace: run.plan.namespace, signal: pulse.signal };
+    const reader = { kube, namespace: run.plan.namespace, signal: monitor.signal };
     const target = await deps.targets.open(action.target, scope, reader);
     if ('kind' in target) return target;
     const { hostname, port } = target.server;
@@ -122,12 +122,12 @@ export async function prepare(
       round: inherited.round,
     }),
     round: inherited.round,
-    signal: pulse.signal,
-    deadline: pulse.deadline,
-    kube: guarded(kube, policy),
+    signal: monitor.signal,
+    deadline: monitor.deadline,
+    kube: withPolicyGuard(kube, policy),
     identity: who,
     policy,
-    home: deps.kube,
+    management: deps.kube,
     priors: deps.priors,
     isRepeated: inherited.attempt > 1 || inherited.round > 0,
     log: deps.log.child({
@@ -136,8 +136,8 @@ export async function prepare(
       action: task.name,
       round: inherited.round,
     }),
-    beforeEffect: () => pulse.beforeEffect(),
-    say: sayer(task, inherited.failures, deps.notes),
+    beforeEffect: () => monitor.beforeEffect(),
+    reportProgress: createProgressReporter(task, inherited.failures, deps.notes),
     remember: (memo) => inherited.remember(memo),
     remembered: inherited.memo,
   };
@@ -146,19 +146,23 @@ export async function prepare(
 
 /** Limits on the number and rate of progress messages per attempt. Each one adds to the workflow history. */
 const MAX_NOTES = 20;
-const WORDS_APART_MS = 2_000;
+const MIN_NOTE_INTERVAL_MS = 2_000;
 
 /** Creates the function that reports what an attempt is waiting for. It drops duplicates and applies the rate limit. */
-function sayer(task: ActionTask, failures: number, notes: Notes): Attempt['say'] {
+function createProgressReporter(
+  task: ActionTask,
+  failures: number,
+  notes: NoteSender,
+): Attempt['reportProgress'] {
   let last: { message: string; at: number } | undefined;
-  let words = 0;
+  let sentCount = 0;
   return (text) => {
-    const message = cutMessage(text);
+    const message = truncateAttemptMessage(text);
     const now = Date.now();
-    if (message === last?.message || words >= MAX_NOTES) return;
-    if (last !== undefined && now - last.at < WORDS_APART_MS) return;
+    if (message === last?.message || sentCount >= MAX_NOTES) return;
+    if (last !== undefined && now - last.at < MIN_NOTE_INTERVAL_MS) return;
     last = { message, at: now };
-    words += 1;
+    sentCount += 1;
     notes.send({ at: task.at, message, ...(failures > 0 && { retryCount: failures }) });
   };
 }
@@ -184,10 +188,18 @@ export async function readAction(
       : withNamedPhases(given, await snapshots.read(given.run.snapshot));
   const body = task.body ?? (await readBody(task, snapshots));
   vouching.action(task, body);
-  return { task, ...actionInScope(task, body), manager: await managerOf(body, task, snapshots) };
+  return {
+    task,
+    ...resolveActionScope(task, body),
+    manager: await resolveFieldManager(body, task, snapshots),
+  };
 }
 
-async function managerOf(body: ActionBody, task: ActionTask, snapshots: SnapshotStore): Promise<string> {
+async function resolveFieldManager(
+  body: ActionBody,
+  task: ActionTask,
+  snapshots: SnapshotStore,
+): Promise<string> {
   if (!managesFields(body.action)) return FIELD_MANAGER;
   // In runs started by an older release, the body has no manager.
   const { manager: digest = '' } = body.manager === undefined ? await readBody(task, snapshots) : body;
@@ -199,13 +211,13 @@ async function readBody(task: ActionTask, snapshots: SnapshotStore): Promise<Act
 }
 
 /** Evaluates an action's `when`. Returns the action's final result, or undefined if it should run. */
-export function judge(expression: string, task: ActionTask, scope: RenderScope): Final | undefined {
-  const unmet = judgeWhen(expression, task, scope);
+export function checkActionWhen(expression: string, task: ActionTask, scope: RenderScope): Final | undefined {
+  const unmet = evaluateActionWhen(expression, task, scope);
   return unmet?.kind === 'failed' ? { ...unmet, effect: 'None' } : unmet;
 }
 
 /** Calls the handler method that the task requires. */
-export function dispatch(
+export function dispatchToHandler(
   handler: Handler,
   method: 'act' | 'settle',
   attempt: Attempt,
@@ -220,9 +232,14 @@ export function dispatch(
  * Converts an exception into an attempt result. Invalid input and rejections are permanent, Kubernetes API errors are
  * classified by {@link fromKubeError}, an abort is an interruption, and anything else is a bug in Drover.
  */
-export function fromException(error: unknown, task: ActionTask, pulse: Pulse, log: Logger): AttemptResult {
-  const effect = pulse.effectBegan ? 'Unknown' : 'None';
-  if (error instanceof NotVouched) {
+export function exceptionToResult(
+  error: unknown,
+  task: ActionTask,
+  monitor: AttemptMonitor,
+  log: Logger,
+): AttemptResult {
+  const effect = monitor.effectBegan ? 'Unknown' : 'None';
+  if (error instanceof SealRejected) {
     return { kind: 'failed', reason: 'NotSealed', message: error.message, effect };
   }
   if (error instanceof RenderError) {
@@ -231,9 +248,9 @@ export function fromException(error: unknown, task: ActionTask, pulse: Pulse, lo
   if (error instanceof SnapshotError) {
     return { kind: 'failed', reason: 'SnapshotLost', message: error.message, effect };
   }
-  if (pulse.signal.aborted) return { kind: 'interrupted', effect, unsettled: pulse.effectBegan };
+  if (monitor.signal.aborted) return { kind: 'interrupted', effect, unsettled: monitor.effectBegan };
   if (error instanceof KubeError) {
-    return fromKubeError(error, { identity: identityName(task.run), effect });
+    return fromKubeError(error, { identity: runIdentityName(task.run), effect });
   }
   const { namespace, name, plan } = task.run;
   log.error(
@@ -244,6 +261,6 @@ export function fromException(error: unknown, task: ActionTask, pulse: Pulse, lo
     kind: 'retry',
     reason: 'InternalError',
     message: `unexpected error: ${errorMessage(error)}; the worker's log has the details`,
-    round: pulse.effectBegan ? 'Unclear' : 'Refused',
+    round: monitor.effectBegan ? 'Unclear' : 'Refused',
   };
 }

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import type { KubeClient } from '../../../kube/client.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import { actAs } from './run-identity.js';
+import { clientForRun } from './run-identity.js';
 
-const home = {
+const managementClient = {
   as: ({ user }: { user: string }) => ({ user }) as unknown as KubeClient,
 } as unknown as KubeClient;
 const run = (serviceAccountName: string | undefined, namespace = 'shop'): RunIdentity =>
@@ -13,7 +13,7 @@ const run = (serviceAccountName: string | undefined, namespace = 'shop'): RunIde
   }) as RunIdentity;
 
 it("impersonates the service account in the plan's namespace", () => {
-  expect(actAs(run('acts'), home, true)).toMatchObject({
+  expect(clientForRun(run('acts'), managementClient, true)).toMatchObject({
     ok: true,
     kube: { user: 'system:serviceaccount:shop:acts' },
   });
@@ -22,11 +22,11 @@ it("impersonates the service account in the plan's namespace", () => {
 it.each(['', ' ', '\t', 'a b', 'a:b', 'a:b:c', 'a/b', 'a\nb', 'a\r\nImpersonate-Group: x', 'Ä', 'A'])(
   "never falls back to the controller's identity for the account name %j [SEC1]",
   (name) => {
-    expect(actAs(run(name), home, true)).toMatchObject({ ok: false });
-    expect(actAs(run(name), home, false)).toMatchObject({ ok: false });
+    expect(clientForRun(run(name), managementClient, true)).toMatchObject({ ok: false });
+    expect(clientForRun(run(name), managementClient, false)).toMatchObject({ ok: false });
   },
 );
 
 it.each(['', ' ', 'a:b', 'kube-system:x'])('rejects the namespace %j [SEC1]', (namespace) => {
-  expect(actAs(run('acts', namespace), home, true)).toMatchObject({ ok: false });
+  expect(clientForRun(run('acts', namespace), managementClient, true)).toMatchObject({ ok: false });
 });

@@ -3,16 +3,20 @@ import { accountUser, isAccountName, isNamespaceName } from '../../../api/core/s
 import type { KubeClient } from '../../../kube/client.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 
-export type Identity = { ok: true; kube: KubeClient } | { ok: false; message: string };
+export type RunClientResult = { ok: true; kube: KubeClient } | { ok: false; message: string };
 
 /**
  * Returns a client that impersonates the plan's service account. Fails closed: without a service account, an action
  * runs as the controller only if the installation allows it, and a blank name is always rejected.
  */
-export function actAs(run: RunIdentity, home: KubeClient, controllerIdentity: boolean): Identity {
+export function clientForRun(
+  run: RunIdentity,
+  management: KubeClient,
+  controllerIdentity: boolean,
+): RunClientResult {
   const account = run.serviceAccountName;
   if (account === undefined) {
-    if (controllerIdentity) return { ok: true, kube: home };
+    if (controllerIdentity) return { ok: true, kube: management };
     return {
       ok: false,
       message: `plan ${run.plan.namespace}/${run.plan.name} does not specify a service account; set spec.serviceAccountName, or start the worker with --controller-identity`,
@@ -26,11 +30,11 @@ export function actAs(run: RunIdentity, home: KubeClient, controllerIdentity: bo
   }
   // No groups are sent, so the API server adds the service account's groups itself. The worker therefore needs no
   // permission to impersonate groups, which would let it become an administrator.
-  return { ok: true, kube: home.as({ user: identityName(run) }) };
+  return { ok: true, kube: management.as({ user: runIdentityName(run) }) };
 }
 
 /** The identity of a run's actions, for messages. */
-export function identityName(run: RunIdentity): string {
+export function runIdentityName(run: RunIdentity): string {
   return run.serviceAccountName === undefined
     ? 'the controller'
     : accountUser(run.plan.namespace, run.serviceAccountName);

@@ -7,7 +7,7 @@ import { UNSETTLED } from '../../../workflows/plan/contract-tasks.js';
 import type { ActionOutcome, ActionTask } from '../../../workflows/plan/contract-tasks.js';
 import type { AbortReason } from '../../core/abort.js';
 import type { AttemptResult, Memo } from './handler.js';
-import type { Notes } from './notes.js';
+import type { NoteSender } from './notes.js';
 
 type Effect = 'Done' | 'None' | 'Unknown';
 type Result<Kind extends AttemptResult['kind']> = Extract<AttemptResult, { kind: Kind }>;
@@ -29,18 +29,18 @@ interface Progress {
 }
 
 /** Shorter retry delays are not reported, because they end before a user could read the message. */
-const TOLD_WAIT_MS = 1_000;
+const MIN_REPORTED_DELAY_MS = 1_000;
 /** After this many failures, retries are no longer reported, because each note adds to the workflow history. */
-const TOLD_FAILURES = 100;
+const MAX_REPORTED_FAILURES = 100;
 /** An attempt abandoned for a shutdown or pause is retried immediately. */
-const AT_ONCE_MS = 1;
+const IMMEDIATE_RETRY_MS = 1;
 const MAX_MESSAGE = 1500;
 
 /**
  * The series of attempts of one activity. It counts failures and rounds, and converts an attempt's result into either
  * the action's outcome or a failure that Temporal retries.
  */
-export interface Series {
+export interface AttemptSeries {
   /** The number of this attempt, starting at 1. */
   readonly attempt: number;
   readonly progress: Readonly<Progress>;
@@ -62,15 +62,16 @@ export interface Series {
  *
  * @param notes reports what the action is waiting for between attempts
  */
-export function resumeSeries(task: ActionTask, notes: Notes): Series {
+export function resumeAttemptSeries(task: ActionTask, notes: NoteSender): AttemptSeries {
   const info = activityInfo();
-  const handed = task.takenOver?.progress as Progress | undefined;
-  const kept = (info.heartbeatDetails as Progress | undefined) ?? handed;
+  const handedOver = task.takenOver?.progress as Progress | undefined;
+  const saved = (info.heartbeatDetails as Progress | undefined) ?? handedOver;
   // Temporal restarts its attempt count at 1 after a fallback. The last attempt at the site is treated as lost, because
   // it may have taken effect.
-  const atSite = task.takenOver === undefined ? 0 : Math.max(handed?.failures ?? 0, handed?.clearTo ?? 0) + 1;
-  const attempt = atSite + info.attempt;
-  const progress: Progress = kept === undefined ? { failures: 0, round: task.round } : { ...kept };
+  const attemptsAtSite =
+    task.takenOver === undefined ? 0 : Math.max(handedOver?.failures ?? 0, handedOver?.clearTo ?? 0) + 1;
+  const attempt = attemptsAtSite + info.attempt;
+  const progress: Progress = saved === undefined ? { failures: 0, round: task.round } : { ...saved };
   const state: State = {
     task,
     retry: task.retry ?? DEFAULT_RETRY,
@@ -97,7 +98,7 @@ export function resumeSeries(task: ActionTask, notes: Notes): Series {
 interface State {
   task: ActionTask;
   retry: Readonly<Retry>;
-  notes: Notes;
+  notes: NoteSender;
   /** The number of this attempt, starting at 1. */
   attempt: number;
   /** Mutated in place. */
@@ -115,16 +116,21 @@ function conclude(state: State, result: AttemptResult, aborted: AbortReason | un
     case 'succeeded':
       return {
         phase: 'Succeeded',
-        ...(result.message !== undefined && { message: cutMessage(result.message) }),
+        ...(result.message !== undefined && { message: truncateAttemptMessage(result.message) }),
         ...(result.outputs !== undefined && { outputs: result.outputs }),
         ...counts,
       };
     case 'skipped':
-      return { phase: 'Skipped', reason: result.reason, message: cutMessage(result.message), ...counts };
+      return {
+        phase: 'Skipped',
+        reason: result.reason,
+        message: truncateAttemptMessage(result.message),
+        ...counts,
+      };
     case 'failed':
       return failed(state, result, progress.failures);
     case 'retry':
-      return aborted === 'cancelled' ? cancelled(state, result) : count(state, result);
+      return aborted === 'cancelled' ? cancelled(state, result) : countFailure(state, result);
     case 'interrupted':
       return interrupted(state, result, aborted);
   }
@@ -140,7 +146,7 @@ function failed(
   return {
     phase: 'Failed',
     reason: ending.reason,
-    message: cutMessage(ending.message),
+    message: truncateAttemptMessage(ending.message),
     ...(outputs !== undefined && { outputs }),
     effect: effect === 'None' && lost ? 'Unknown' : effect,
     round: progress.round,
@@ -183,11 +189,11 @@ function totalTimeout(state: State): ActionOutcome {
 }
 
 /** Counts a failed attempt, and ends the series if the retry limit or the total timeout is reached. */
-function count(state: State, result: Result<'retry'>): ActionOutcome {
+function countFailure(state: State, result: Result<'retry'>): ActionOutcome {
   const { progress, retry, until } = state;
   progress.failures += 1;
   progress.effect = stronger(progress.effect ?? 'None', effectOf(result));
-  progress.last = { reason: result.reason, message: cutMessage(result.message) };
+  progress.last = { reason: result.reason, message: truncateAttemptMessage(result.message) };
   if (result.outputs !== undefined) progress.outputs = result.outputs;
 
   if (Date.now() >= until) return totalTimeout(state);
@@ -197,8 +203,8 @@ function count(state: State, result: Result<'retry'>): ActionOutcome {
       failures === 1 ? result.message : `failed after ${failures} attempts (last: ${result.message})`;
     return failed(state, { reason: result.reason, message, effect: 'None' }, failures - 1);
   }
-  const asked = Math.min(result.afterMs ?? 0, retry.maxIntervalMs);
-  const delay = Math.max(policyDelay(retry, failures), asked);
+  const requestedDelay = Math.min(result.afterMs ?? 0, retry.maxIntervalMs);
+  const delay = Math.max(policyDelay(retry, failures), requestedDelay);
   if (Date.now() + delay >= until) return totalTimeout(state);
 
   if (isClearAfter(state, result)) {
@@ -206,18 +212,20 @@ function count(state: State, result: Result<'retry'>): ActionOutcome {
     progress.round += 1;
     delete progress.memo;
   }
-  tellWait(state, result.message, delay);
-  throw giveUp(state, result.reason, result.message, delay);
+  reportRetryDelay(state, result.message, delay);
+  throw endAttempt(state, result.reason, result.message, delay);
 }
 
 /** Reports the failure and the next retry time, which nothing else shows between attempts. */
-function tellWait({ progress, retry, notes, task }: State, message: string, delay: number): void {
+function reportRetryDelay({ progress, retry, notes, task }: State, message: string, delay: number): void {
   const { failures } = progress;
-  if (delay < TOLD_WAIT_MS || failures > TOLD_FAILURES) return;
+  if (delay < MIN_REPORTED_DELAY_MS || failures > MAX_REPORTED_FAILURES) return;
   const next = new Date(Date.now() + delay).toISOString();
   notes.send({
     at: task.at,
-    message: cutMessage(`attempt ${failures} of ${retry.limit + 1} failed, retrying at ${next}: ${message}`),
+    message: truncateAttemptMessage(
+      `attempt ${failures} of ${retry.limit + 1} failed, retrying at ${next}: ${message}`,
+    ),
     retryCount: failures,
   });
 }
@@ -238,9 +246,14 @@ function isClearAfter({ progress, attempt }: State, { round }: Result<'retry'>):
 }
 
 /** The last heartbeat is delivered together with the failure, so the next attempt receives the current count. */
-function giveUp({ progress }: State, reason: string, message: string, afterMs: number): ApplicationFailure {
+function endAttempt(
+  { progress }: State,
+  reason: string,
+  message: string,
+  afterMs: number,
+): ApplicationFailure {
   heartbeat({ ...progress });
-  return tryAgain(reason, message, afterMs);
+  return createRetryFailure(reason, message, afterMs);
 }
 
 function interrupted(
@@ -258,12 +271,12 @@ function interrupted(
       if (result.isFinal === true && result.unsettled === true) {
         throw ApplicationFailure.create({
           type: UNSETTLED,
-          message: cutMessage(result.message ?? 'timed out'),
+          message: truncateAttemptMessage(result.message ?? 'timed out'),
           nonRetryable: true,
           category: 'BENIGN',
         });
       }
-      return count(state, {
+      return countFailure(state, {
         ...result,
         kind: 'retry',
         reason: 'Timeout',
@@ -275,11 +288,11 @@ function interrupted(
     case undefined: {
       if (result.outputs !== undefined) progress.outputs = result.outputs;
       const reason = aborted === 'paused' ? 'Paused' : 'WorkerShutdown';
-      throw giveUp(
+      throw endAttempt(
         state,
         reason,
         'this attempt was abandoned; the next attempt resumes the same effect',
-        AT_ONCE_MS,
+        IMMEDIATE_RETRY_MS,
       );
     }
   }
@@ -289,18 +302,18 @@ function interrupted(
  * Creates the failure that makes Temporal retry after `afterMs`, or by default after the delay from the activity's
  * retry policy.
  */
-export function tryAgain(reason: string, message: string, afterMs?: number): ApplicationFailure {
+export function createRetryFailure(reason: string, message: string, afterMs?: number): ApplicationFailure {
   return ApplicationFailure.create({
     type: reason,
-    message: cutMessage(message),
+    message: truncateAttemptMessage(message),
     // A failed action is reported in its execution, not in the worker's log.
     ...(reason !== 'InternalError' && { category: 'BENIGN' }),
-    ...(afterMs !== undefined && { nextRetryDelay: Math.max(AT_ONCE_MS, afterMs) }),
+    ...(afterMs !== undefined && { nextRetryDelay: Math.max(IMMEDIATE_RETRY_MS, afterMs) }),
   });
 }
 
 /** Truncates a message, because it is stored in workflow histories and in status. */
-export const cutMessage = (text: string): string =>
+export const truncateAttemptMessage = (text: string): string =>
   text.length <= MAX_MESSAGE ? text : `${text.slice(0, MAX_MESSAGE - 1)}…`;
 
 function effectOf(result: Result<'retry' | 'interrupted'>): Effect {

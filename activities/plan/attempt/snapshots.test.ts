@@ -25,7 +25,7 @@ const ref: SnapshotRef = {
 /** Creates a snapshot store backed by `get`, and counts the calls. */
 function storeOver(get: (call: number) => unknown): {
   read: () => Promise<Snapshot>;
-  asked: () => number;
+  callCount: () => number;
 } {
   let calls = 0;
   const kube = {
@@ -35,7 +35,7 @@ function storeOver(get: (call: number) => unknown): {
     },
   } as unknown as KubeClient;
   const store = createSnapshotStore(kube);
-  return { read: () => store.read(ref), asked: () => calls };
+  return { read: () => store.read(ref), callCount: () => calls };
 }
 const stored = { data: encoded.parts[0] };
 
@@ -44,7 +44,7 @@ describe('snapshots', () => {
     const store = storeOver(() => stored);
     expect(await Promise.all([store.read(), store.read()])).toEqual([snapshot, snapshot]);
     await store.read();
-    expect(store.asked()).toBe(1);
+    expect(store.callCount()).toBe(1);
   });
 
   it('are read again after an API server outage', async () => {

@@ -23,17 +23,17 @@ export class SnapshotError extends Error {
 }
 
 /** A snapshot can take several megabytes, and few runs of that size are active at once. */
-const KEPT = 16;
+const CACHE_SIZE = 16;
 
 /** Reads snapshots with the controller's own identity, because they belong to the run rather than to the action. */
-export function createSnapshotStore(home: KubeClient): SnapshotStore {
-  const cache = new LRUCache<string, Promise<Snapshot>>({ max: KEPT });
+export function createSnapshotStore(management: KubeClient): SnapshotStore {
+  const cache = new LRUCache<string, Promise<Snapshot>>({ max: CACHE_SIZE });
 
   async function load(ref: SnapshotRef): Promise<Snapshot> {
     const parts = await Promise.all(
       Array.from({ length: ref.parts }, async (_, index) => {
         const name = snapshotPartName(ref.name, index);
-        const part = await home
+        const part = await management
           .get<KubeObject & { data?: unknown }>({
             apiVersion: 'apps/v1',
             kind: 'ControllerRevision',

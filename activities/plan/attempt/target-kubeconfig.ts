@@ -64,27 +64,27 @@ export function readTargetKubeconfig(text: string): TargetKubeconfig {
   if (typeof current !== 'string' || current === '') {
     return bad('has no current-context; set it to the context to use');
   }
-  const context = entry(config.contexts, current, 'context');
+  const context = findEntry(config.contexts, current, 'context');
   if (context === undefined) return bad(`has no context ${quote(current)}, which is its current-context`);
   const name = context.cluster;
-  const cluster = entry(config.clusters, name, 'cluster');
+  const cluster = findEntry(config.clusters, name, 'cluster');
   if (typeof name !== 'string' || cluster === undefined) {
     return bad(`has no cluster ${quote(name)}, which context ${quote(current)} refers to`);
   }
-  const user = entry(config.users, context.user, 'user');
+  const user = findEntry(config.users, context.user, 'user');
   if (user === undefined)
     return bad(`has no user ${quote(context.user)}, which context ${quote(current)} refers to`);
 
   const refused =
-    refuse(cluster, CLUSTER_FIELDS, `cluster ${quote(name)}`) ??
-    refuse(user, USER_FIELDS, `user ${quote(context.user)}`);
+    findForbiddenField(cluster, CLUSTER_FIELDS, `cluster ${quote(name)}`) ??
+    findForbiddenField(user, USER_FIELDS, `user ${quote(context.user)}`);
   if (refused !== undefined) return bad(refused);
 
   const server = readServer(cluster.server);
   if (typeof server === 'string') return bad(`cluster ${quote(name)}: server ${server}`);
-  const ca = pem(cluster['certificate-authority-data']);
-  const cert = pem(user['client-certificate-data']);
-  const key = pem(user['client-key-data']);
+  const ca = decodePem(cluster['certificate-authority-data']);
+  const cert = decodePem(user['client-certificate-data']);
+  const key = decodePem(user['client-key-data']);
   for (const [field, value] of Object.entries({
     'certificate-authority-data': ca,
     'client-certificate-data': cert,
@@ -130,14 +130,14 @@ const quote = (value: unknown): string =>
   typeof value === 'string' ? JSON.stringify(value.slice(0, 200)) : '(none)';
 
 /** Finds a named entry's body. `contexts`, `clusters` and `users` are lists of `{name, <kind>}`. */
-function entry(list: unknown, name: unknown, kind: string): Record<string, unknown> | undefined {
+function findEntry(list: unknown, name: unknown, kind: string): Record<string, unknown> | undefined {
   if (!Array.isArray(list) || typeof name !== 'string') return undefined;
   const found = (list as unknown[]).find((item) => isRecord(item) && item.name === name);
   const body = isRecord(found) ? found[kind] : undefined;
   return isRecord(body) ? body : undefined;
 }
 
-function refuse(
+function findForbiddenField(
   body: Record<string, unknown>,
   allowed: ReadonlySet<string>,
   where: string,
@@ -166,7 +166,7 @@ function readServer(value: unknown): URL | string {
 }
 
 /** Returns the decoded PEM, undefined if the value is absent, or null if it is not valid PEM. */
-function pem(value: unknown): string | undefined | null {
+function decodePem(value: unknown): string | undefined | null {
   if (value === undefined || value === null || value === '') return undefined;
   if (typeof value !== 'string') return null;
   const text = Buffer.from(value, 'base64').toString('utf8');

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { KubeClient } from '../../../kube/client.js';
 import { createEgressPolicy } from '../../core/egress.js';
 import type { EgressOptions } from '../../core/egress-rules.js';
-import { createTargets } from './target.js';
+import { createTargetConnector } from './target.js';
 
 const kubeconfig = (server: string): string =>
   JSON.stringify({
@@ -12,7 +12,7 @@ const kubeconfig = (server: string): string =>
     users: [{ name: 'dr', user: { token: 'secret-token' } }],
   });
 
-function home(secret: { server?: string; resourceVersion?: string } = {}): KubeClient {
+function managementClient(secret: { server?: string; resourceVersion?: string } = {}): KubeClient {
   return {
     get: (key: { name: string; namespace: string }) =>
       Promise.resolve(
@@ -39,7 +39,7 @@ const scope = {
 };
 
 const open = (kube: KubeClient, egress: EgressOptions = {}, ref = { name: '{{ .params.site }}' }) =>
-  createTargets(createEgressPolicy(egress)).open({ kubeconfigSecretRef: ref }, scope, {
+  createTargetConnector(createEgressPolicy(egress)).open({ kubeconfigSecretRef: ref }, scope, {
     kube,
     namespace: 'plans',
     signal: new AbortController().signal,
@@ -47,26 +47,26 @@ const open = (kube: KubeClient, egress: EgressOptions = {}, ref = { name: '{{ .p
 
 describe('targets', () => {
   it('reuse a client until the Secret changes', async () => {
-    const targets = createTargets(createEgressPolicy());
+    const targets = createTargetConnector(createEgressPolicy());
     const get = (kube: KubeClient) =>
       targets.open({ kubeconfigSecretRef: { name: 'site-b' } }, scope, {
         kube,
         namespace: 'plans',
         signal: new AbortController().signal,
       });
-    const first = await get(home());
-    expect(await get(home())).toBe(first);
-    expect(await get(home({ resourceVersion: '2' }))).not.toBe(first);
+    const first = await get(managementClient());
+    expect(await get(managementClient())).toBe(first);
+    expect(await get(managementClient({ resourceVersion: '2' }))).not.toBe(first);
     expect(first).toMatchObject({ identity: 'the user of the kubeconfig in Secret plans/site-b' });
   });
 
   it('report a missing Secret or key', async () => {
-    expect(await open(home(), {}, { name: 'site-c' })).toMatchObject({
+    expect(await open(managementClient(), {}, { name: 'site-c' })).toMatchObject({
       reason: 'SecretNotFound',
       message: 'Secret plans/site-c, referenced by target.kubeconfigSecretRef, does not exist; create it',
     });
     const ref = { name: 'site-b', key: 'other' };
-    expect(await open(home(), {}, ref)).toMatchObject({
+    expect(await open(managementClient(), {}, ref)).toMatchObject({
       reason: 'SecretNotFound',
       message:
         'Secret plans/site-b has no key "other", referenced by target.kubeconfigSecretRef; it has kubeconfig',
@@ -74,14 +74,14 @@ describe('targets', () => {
   });
 
   it('obey the egress policy, both for addresses and for resolved names', async () => {
-    expect(await open(home({ server: 'https://169.254.169.254' }))).toMatchObject({
+    expect(await open(managementClient({ server: 'https://169.254.169.254' }))).toMatchObject({
       kind: 'failed',
       reason: 'EgressRefused',
       message: expect.stringMatching(
         /^cluster "site-b" from Secret plans\/site-b at https:\/\/169\.254\.169\.254 is not allowed: /,
       ),
     });
-    const byName = await open(home({ server: 'https://localhost:1' }));
+    const byName = await open(managementClient({ server: 'https://localhost:1' }));
     if ('kind' in byName) throw new Error(byName.message);
     await expect(byName.kube.resolve('v1', 'ConfigMap')).rejects.toMatchObject({
       reason: 'EgressRefused',
@@ -92,23 +92,26 @@ describe('targets', () => {
   });
 
   it("send requests within the action's trace", async () => {
-    const asked: string[] = [];
-    const targets = createTargets(createEgressPolicy({ allowLoopback: true }), ({ method, server }, send) => {
-      asked.push(`${method} ${server}`);
-      return send({}, () => undefined);
-    });
+    const requests: string[] = [];
+    const targets = createTargetConnector(
+      createEgressPolicy({ allowLoopback: true }),
+      ({ method, server }, send) => {
+        requests.push(`${method} ${server}`);
+        return send({}, () => undefined);
+      },
+    );
     const opened = await targets.open({ kubeconfigSecretRef: { name: 'site-b' } }, scope, {
-      kube: home({ server: 'https://127.0.0.1:1' }),
+      kube: managementClient({ server: 'https://127.0.0.1:1' }),
       namespace: 'plans',
       signal: new AbortController().signal,
     });
     if ('kind' in opened) throw new Error(opened.message);
     await expect(opened.kube.resolve('v1', 'ConfigMap')).rejects.toMatchObject({ reason: 'Unreachable' });
-    expect(new Set(asked)).toEqual(new Set(['GET https://127.0.0.1:1']));
+    expect(new Set(requests)).toEqual(new Set(['GET https://127.0.0.1:1']));
   });
 
   it('report the cluster and address when the API server is unreachable', async () => {
-    const opened = await open(home({ server: 'https://127.0.0.1:1' }), { allowLoopback: true });
+    const opened = await open(managementClient({ server: 'https://127.0.0.1:1' }), { allowLoopback: true });
     if ('kind' in opened) throw new Error(opened.message);
     await expect(opened.kube.resolve('v1', 'ConfigMap')).rejects.toMatchObject({
       code: 0,

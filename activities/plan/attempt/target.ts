@@ -20,7 +20,7 @@ import { readTargetKubeconfig } from './target-kubeconfig.js';
 import type { TargetCluster } from './target-kubeconfig.js';
 
 /** A connection to another cluster. */
-export interface Target {
+export interface TargetConnection {
   kube: KubeClient;
   /** The URL of its API server. */
   server: URL;
@@ -31,7 +31,7 @@ export interface Target {
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 
 /** Connects to the other clusters that actions target. */
-export interface Targets {
+export interface TargetConnector {
   /**
    * Connects to a target cluster. The Secret is read on every call with the action's identity, and connections are
    * reused while it is unchanged.
@@ -39,11 +39,11 @@ export interface Targets {
    * @returns the cluster, or the failure `SecretNotFound`, `InvalidKubeconfig` or `EgressRefused`
    * @throws RenderError for bad placeholders; KubeError if the Secret cannot be read
    */
-  open(target: ActionTarget, scope: RenderScope, reader: SecretReader): Promise<Target | Failed>;
+  open(target: ActionTarget, scope: RenderScope, reader: SecretReader): Promise<TargetConnection | Failed>;
 }
 
 interface Opened {
-  target: Target;
+  target: TargetConnection;
   agent: Agent;
 }
 
@@ -52,7 +52,7 @@ const MAX_CLUSTERS = 64;
 const DEFAULT_KEY = 'kubeconfig';
 
 /** @param traceRequest records requests to target clusters in their action's trace; by default they are not traced */
-export function createTargets(egress: EgressPolicy, traceRequest?: TraceRequest): Targets {
+export function createTargetConnector(egress: EgressPolicy, traceRequest?: TraceRequest): TargetConnector {
   const known = new LRUCache<string, Opened>({
     max: MAX_CLUSTERS,
     // Lets in-flight requests finish.
@@ -78,9 +78,9 @@ export function createTargets(egress: EgressPolicy, traceRequest?: TraceRequest)
       const { cluster } = config;
       const refused = egress.refuse(cluster.server);
       if (refused !== undefined) return failed('EgressRefused', refusalText(cluster, where, refused));
-      const made = connect(cluster, where, { egress, traceRequest });
-      known.set(id, made);
-      return made.target;
+      const connection = connect(cluster, where, { egress, traceRequest });
+      known.set(id, connection);
+      return connection.target;
     },
   };
 }

@@ -1,6 +1,6 @@
-import type { VouchOutcome, VouchTask } from '../../../workflows/plan/contract-tasks.js';
-import { NotVouched, NotYetVouched, tryVouchedAgain } from './vouching.js';
-import type { Vouching } from './vouching.js';
+import type { VerifyAnswerOutcome, VerifyAnswerTask } from '../../../workflows/plan/contract-tasks.js';
+import { SealRejected, SealNotYetVerified, retryVerificationLater } from './vouching.js';
+import type { TaskVerifier } from './vouching.js';
 
 /**
  * Verifies that an approval answer received by a stage came from the bridge, so that access to Temporal alone is not
@@ -8,14 +8,17 @@ import type { Vouching } from './vouching.js';
  *
  * @throws ApplicationFailure while the run or the answer cannot be verified yet
  */
-export async function vouchFor({ run, stage, answer }: VouchTask, vouching: Vouching): Promise<VouchOutcome> {
+export async function verifyApprovalAnswer(
+  { run, stage, answer }: VerifyAnswerTask,
+  vouching: TaskVerifier,
+): Promise<VerifyAnswerOutcome> {
   try {
     await vouching.run(run, stage);
     await vouching.answer(run, answer);
     return { kind: 'vouched' };
   } catch (error) {
-    if (error instanceof NotVouched) return { kind: 'refused', message: error.message };
-    if (error instanceof NotYetVouched) throw tryVouchedAgain(error);
+    if (error instanceof SealRejected) return { kind: 'refused', message: error.message };
+    if (error instanceof SealNotYetVerified) throw retryVerificationLater(error);
     throw error;
   }
 }

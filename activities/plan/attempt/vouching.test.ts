@@ -2,11 +2,11 @@ import { MockActivityEnvironment } from '@temporalio/testing';
 import { describe, expect, it } from 'vitest';
 import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
 import { sealedBody, sealedRun } from '../../../workflows/plan/sealed.js';
-import { ownSealer } from '../../core/testing/own-sealer.js';
-import { createVouching } from './vouching.js';
-import type { Vouching } from './vouching.js';
+import { createRandomKeySealer } from '../../core/testing/own-sealer.js';
+import { createTaskVerifier } from './vouching.js';
+import type { TaskVerifier } from './vouching.js';
 
-const sealer = ownSealer();
+const sealer = createRandomKeySealer();
 const AT = { stage: 0, workflow: 0, action: 0 };
 
 function taskOf(sealedBy = sealer): ActionTask {
@@ -45,28 +45,28 @@ const unsealed = ({ run: { seal: _, ...run }, seals: __, ...task }: ActionTask):
 });
 
 /** Verifies a task from within an activity of the given workflow. */
-const from = (workflowId: string, vouching: Vouching, task: ActionTask): Promise<ActionTask> =>
+const verifyFrom = (workflowId: string, verifier: TaskVerifier, task: ActionTask): Promise<ActionTask> =>
   new MockActivityEnvironment({ workflowExecution: { workflowId, runId: 'r' } }).run(
-    (given: ActionTask) => vouching.task(given),
+    (given: ActionTask) => verifier.task(given),
     task,
   );
 
-const vouching = createVouching({ sealer });
+const verifier = createTaskVerifier({ sealer });
 
 describe('seal verification in the worker', () => {
   it('accepts a sealed task only from its run or its own stage [S6.20]', async () => {
     for (const id of ['run', 'run/s0', 'run/s0/settle', 'run/r0/settle'])
-      expect(await from(id, vouching, taskOf())).toEqual(taskOf());
-    await expect(from('run/s1', vouching, taskOf())).rejects.toMatchObject({ name: 'SealRejected' });
+      expect(await verifyFrom(id, verifier, taskOf())).toEqual(taskOf());
+    await expect(verifyFrom('run/s1', verifier, taskOf())).rejects.toMatchObject({ name: 'SealRejected' });
   });
 
   it('uses mode Rollback for a task from a rollback stage', async () => {
-    expect((await from('run/r0', vouching, taskOf())).run.mode).toBe('Rollback');
+    expect((await verifyFrom('run/r0', verifier, taskOf())).run.mode).toBe('Rollback');
   });
 
   it('waits if the seal key is unknown', async () => {
-    const task = taskOf(ownSealer(new Date('2020-01-01')));
-    await expect(from('run', vouching, task)).rejects.toMatchObject({
+    const task = taskOf(createRandomKeySealer(new Date('2020-01-01')));
+    await expect(verifyFrom('run', verifier, task)).rejects.toMatchObject({
       name: 'SealNotYetVerified',
       reason: 'SealKeyUnknown',
     });
@@ -74,31 +74,31 @@ describe('seal verification in the worker', () => {
 
   it('accepts an unsealed run only while the installation allows it', async () => {
     const old = unsealed(taskOf());
-    await expect(from('run', vouching, old)).rejects.toMatchObject({
+    await expect(verifyFrom('run', verifier, old)).rejects.toMatchObject({
       name: 'SealNotYetVerified',
       reason: 'NotSealed',
       message: expect.stringContaining('DROVER_ACCEPT_UNSEALED_UNTIL') as string,
     });
-    const until = (ms: number): Vouching =>
-      createVouching({ sealer, acceptUnsealedUntil: new Date(Date.now() + ms) });
-    await expect(from('run', until(-1), old)).rejects.toMatchObject({ reason: 'NotSealed' });
-    expect(await from('anything', until(60_000), old)).toEqual(old);
+    const until = (ms: number): TaskVerifier =>
+      createTaskVerifier({ sealer, acceptUnsealedUntil: new Date(Date.now() + ms) });
+    await expect(verifyFrom('run', until(-1), old)).rejects.toMatchObject({ reason: 'NotSealed' });
+    expect(await verifyFrom('anything', until(60_000), old)).toEqual(old);
     // A task that has a seal is still verified.
     const forged = {
       ...taskOf(),
       name: 'b',
       body: { action: { name: 'b', type: 'HTTP' as const }, params: {} },
     };
-    await expect(from('run', until(60_000), forged)).rejects.toMatchObject({ name: 'SealRejected' });
+    await expect(verifyFrom('run', until(60_000), forged)).rejects.toMatchObject({ name: 'SealRejected' });
   });
 
   it('seals the objects that an action created, and its target cluster', () => {
     const outcome = { phase: 'Succeeded', round: 0, retryCount: 0 } as const;
-    expect(vouching.outcome(taskOf(), outcome)).toEqual(outcome);
+    expect(verifier.outcome(taskOf(), outcome)).toEqual(outcome);
     const created = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'c', uid: 'c' }];
-    const sealed = vouching.outcome(taskOf(), { ...outcome, outputs: { created } });
+    const sealed = verifier.outcome(taskOf(), { ...outcome, outputs: { created } });
     expect(sealed).toHaveProperty('seal');
-    const target = vouching.cluster(taskOf(), { cluster: 'ns/east', clusterId: 'e' });
+    const target = verifier.cluster(taskOf(), { cluster: 'ns/east', clusterId: 'e' });
     expect(target.seal).toBeDefined();
   });
 });

@@ -6,25 +6,25 @@ import { activityInfo } from '@temporalio/activity';
 import type { ApprovalAnswer } from '../../../api/plan/actions/approval-answers.js';
 import type { ActionAddress, ActionBody } from '../../../api/plan/snapshot/run.js';
 import type { Sealer } from '../../../api/core/seal.js';
-import { traceOf } from '../../../api/plan/undo/trace.js';
+import { extractEffectTrace } from '../../../api/plan/undo/trace.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionOutcome, ActionTask, ClusterTarget } from '../../../workflows/plan/contract-tasks.js';
 import {
-  checkAction,
-  checkRun,
-  checkTask,
-  explain,
-  inItsMode,
-  isTraceless,
+  verifyTaskMatchesAction,
+  verifyRunSeal,
+  verifyTaskSeals,
+  describeSealFailure,
+  withEffectiveMode,
+  isEmptyEffect,
   sealedAnswer,
   sealedCluster,
   sealedEffect,
 } from '../../../workflows/plan/sealed.js';
-import type { Vouched } from '../../../workflows/plan/sealed.js';
-import { tryAgain } from './series.js';
+import type { TaskVerification } from '../../../workflows/plan/sealed.js';
+import { createRetryFailure } from './series.js';
 
 /** The task cannot be verified yet. It is retried, without counting as a failure, until it is verified or abandoned. */
-export class NotYetVouched extends Error {
+export class SealNotYetVerified extends Error {
   override readonly name = 'SealNotYetVerified';
   /** A stable CamelCase reason. */
   readonly reason: string;
@@ -35,7 +35,7 @@ export class NotYetVouched extends Error {
 }
 
 /** The task failed verification permanently. */
-export class NotVouched extends Error {
+export class SealRejected extends Error {
   override readonly name = 'SealRejected';
 }
 
@@ -43,29 +43,29 @@ export class NotVouched extends Error {
  * Verifies seals and creates them. Every check must be called inside an activity, because it relies on Temporal to
  * identify the calling workflow.
  */
-export interface Vouching {
+export interface TaskVerifier {
   /**
    * Verifies a task and returns it in the form in which it must be executed.
    *
-   * @throws {@link NotVouched}, {@link NotYetVouched}
+   * @throws {@link SealRejected}, {@link SealNotYetVerified}
    */
   task<T extends ActionTask>(task: T): Promise<T>;
   /**
    * Verifies that a task matches the action body that it carries or that was looked up for it.
    *
-   * @throws {@link NotVouched}
+   * @throws {@link SealRejected}
    */
   action(task: ActionTask, body: ActionBody): void;
   /**
    * Verifies a run, for a caller that claims to be the stage with this index.
    *
-   * @throws {@link NotVouched}, {@link NotYetVouched}
+   * @throws {@link SealRejected}, {@link SealNotYetVerified}
    */
   run(run: RunIdentity, stage: number): Promise<void>;
   /**
    * Verifies an answer to one of a run's approvals.
    *
-   * @throws {@link NotVouched}, {@link NotYetVouched}
+   * @throws {@link SealRejected}, {@link SealNotYetVerified}
    */
   answer(run: RunIdentity, answer: ApprovalAnswer): Promise<void>;
   /** Adds a seal over the task's effects to its outcome. */
@@ -75,60 +75,63 @@ export interface Vouching {
 }
 
 /** Retry delays for a task that may become verifiable later. The longer delay limits the number of retries. */
-const PATIENCE_MS = { first: 2_000, later: 60_000, firstTries: 5 };
+const RETRY_DELAY_MS = { first: 2_000, later: 60_000, firstTries: 5 };
 
 /** Creates the failure that makes Temporal retry later. */
-export function tryVouchedAgain({ reason, message }: NotYetVouched): ReturnType<typeof tryAgain> {
-  const { first, later, firstTries } = PATIENCE_MS;
-  return tryAgain(reason, message, activityInfo().attempt <= firstTries ? first : later);
+export function retryVerificationLater({
+  reason,
+  message,
+}: SealNotYetVerified): ReturnType<typeof createRetryFailure> {
+  const { first, later, firstTries } = RETRY_DELAY_MS;
+  return createRetryFailure(reason, message, activityInfo().attempt <= firstTries ? first : later);
 }
 
 /** @param options.acceptUnsealedUntil until this time, runs started by a release without seals may continue */
-export function createVouching(options: {
+export function createTaskVerifier(options: {
   sealer: Sealer;
   acceptUnsealedUntil?: Date | undefined;
-}): Vouching {
+}): TaskVerifier {
   const { sealer, acceptUnsealedUntil } = options;
 
-  function pass(vouched: Vouched, run: RunIdentity): void {
+  function assertVerified(verification: TaskVerification, run: RunIdentity): void {
     const isLate = acceptUnsealedUntil === undefined || Date.now() >= acceptUnsealedUntil.getTime();
-    if (vouched.kind === 'unsealed' && !isLate) return;
-    const refusal = explain(vouched, run);
+    if (verification.kind === 'unsealed' && !isLate) return;
+    const refusal = describeSealFailure(verification, run);
     if (refusal === undefined) return;
     throw refusal.final
-      ? new NotVouched(refusal.message)
-      : new NotYetVouched(refusal.reason, refusal.message);
+      ? new SealRejected(refusal.message)
+      : new SealNotYetVerified(refusal.reason, refusal.message);
   }
   const caller = (): string | undefined => activityInfo().workflowExecution?.workflowId;
 
   return {
     async task(task) {
       const from = caller();
-      pass(await checkTask(task, from, sealer.verify), task.run);
-      return inItsMode(task, from);
+      assertVerified(await verifyTaskSeals(task, from, sealer.verify), task.run);
+      return withEffectiveMode(task, from);
     },
     action: (task, body) => {
-      if (task.run.seal !== undefined) pass(checkAction(task, body), task.run);
+      if (task.run.seal !== undefined) assertVerified(verifyTaskMatchesAction(task, body), task.run);
     },
     async run(run, stage) {
-      pass(await checkRun(run, { caller: caller(), stage }, sealer.verify), run);
+      assertVerified(await verifyRunSeal(run, { caller: caller(), stage }, sealer.verify), run);
     },
     async answer(run, answer) {
       const found = await sealer.verify('answer', sealedAnswer(run.uid, answer), answer.seal);
-      if (found.kind === 'unknownKey') pass(found, run);
-      if (found.kind === 'wrong') throw new NotVouched('this answer was not sent by the bridge');
+      if (found.kind === 'unknownKey') assertVerified(found, run);
+      if (found.kind === 'wrong') throw new SealRejected('this answer was not sent by the bridge');
     },
     outcome: (task, outcome) => {
-      const trace = outcome.phase === 'Skipped' ? undefined : traceOf(outcome.outputs);
-      if (task.direction === 'undo' || trace === undefined || isTraceless(trace)) return outcome;
-      const seal = sealer.seal('effect', sealedEffect({ ...of(task), trace }));
+      const trace = outcome.phase === 'Skipped' ? undefined : extractEffectTrace(outcome.outputs);
+      if (task.direction === 'undo' || trace === undefined || isEmptyEffect(trace)) return outcome;
+      const seal = sealer.seal('effect', sealedEffect({ ...sealSubject(task), trace }));
       return { ...outcome, seal };
     },
     cluster: (task, target) => ({
       ...target,
-      seal: sealer.seal('cluster', sealedCluster({ ...of(task), target })),
+      seal: sealer.seal('cluster', sealedCluster({ ...sealSubject(task), target })),
     }),
   };
 }
 
-const of = ({ run, at }: ActionTask): { uid: string; at: ActionAddress } => ({ uid: run.uid, at });
+const sealSubject = ({ run, at }: ActionTask): { uid: string; at: ActionAddress } => ({ uid: run.uid, at });

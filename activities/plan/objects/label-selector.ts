@@ -1,13 +1,13 @@
 import { isObject } from '../../../api/core/json.js';
 
 /** The result of evaluating a label selector against one set of labels. */
-export type Selection = { ok: true; matches: boolean } | { ok: false; message: string };
+export type SelectorResult = { ok: true; matches: boolean } | { ok: false; message: string };
 
 /**
  * Evaluates a label selector as Kubernetes does. All `matchLabels` and `matchExpressions` must match, and `{}` matches
  * everything. `NotIn` matches if the label is missing.
  */
-export function evaluateSelector(selector: unknown, labels: Record<string, string>): Selection {
+export function evaluateSelector(selector: unknown, labels: Record<string, string>): SelectorResult {
   if (!isObject(selector))
     return { ok: false, message: 'it is not a map with matchLabels or matchExpressions' };
   const unknown = Object.keys(selector).find(

@@ -8,25 +8,25 @@ import type { KubeObject } from '../../../kube/object.js';
 import type { Attempt } from '../attempt/handler.js';
 
 /** The parts of an attempt that determine its marks. */
-export type Marker = Pick<Attempt, 'key' | 'member'> & { task: Pick<Attempt['task'], 'run' | 'at'> };
+export type MarkSource = Pick<Attempt, 'key' | 'member'> & { task: Pick<Attempt['task'], 'run' | 'at'> };
 
 /** Returns a copy of the object with the action's marks. */
-export function withMarks(object: KubeObject, marker: Marker): KubeObject {
+export function withMarks(object: KubeObject, source: MarkSource): KubeObject {
   const { metadata } = object;
-  const { member } = marker;
+  const { member } = source;
   return {
     ...object,
     metadata: {
       ...metadata,
       labels: {
         ...metadata.labels,
-        [LABELS.execution]: marker.task.run.uid,
-        [LABELS.action]: positionLabel(marker.task.at),
+        [LABELS.execution]: source.task.run.uid,
+        [LABELS.action]: positionLabel(source.task.at),
         ...(member !== undefined && { [LABELS.subscription]: labelValue(member.subscription) }),
       },
       annotations: {
         ...metadata.annotations,
-        [ANNOTATIONS.key]: marker.key,
+        [ANNOTATIONS.key]: source.key,
         ...(member !== undefined && {
           [ANNOTATIONS.cluster]: member.cluster,
           [ANNOTATIONS.clusterId]: member.clusterId,
@@ -55,9 +55,9 @@ export function withMarksOf(object: KubeObject, other: KubeObject): KubeObject {
   );
 }
 
-type Texts = Record<string, string> | undefined;
+type StringMap = Record<string, string> | undefined;
 
-function withMaps(object: KubeObject, labels: Texts, annotations: Texts): KubeObject {
+function withMaps(object: KubeObject, labels: StringMap, annotations: StringMap): KubeObject {
   const { labels: _l, annotations: _a, ...metadata } = object.metadata;
   return {
     ...object,
@@ -69,10 +69,10 @@ function withMaps(object: KubeObject, labels: Texts, annotations: Texts): KubeOb
   };
 }
 
-const only = (map: Texts, keys: readonly string[]): Record<string, string> =>
+const only = (map: StringMap, keys: readonly string[]): Record<string, string> =>
   Object.fromEntries(Object.entries(map ?? {}).filter(([key]) => keys.includes(key)));
 
-const joined = (map: Texts, marks: Record<string, string>): Texts =>
+const joined = (map: StringMap, marks: Record<string, string>): StringMap =>
   Object.keys(marks).length === 0 ? map : { ...map, ...marks };
 
 /**
@@ -86,7 +86,7 @@ export function isMarkedBy(object: KubeObject, key: string): boolean {
 
 const withoutRound = (key: string): string => key.slice(0, key.lastIndexOf('/'));
 
-function without(map: Texts, keys: readonly string[]): Texts {
+function without(map: StringMap, keys: readonly string[]): StringMap {
   if (map === undefined) return undefined;
   const kept = Object.entries(map).filter(([key]) => !keys.includes(key));
   return kept.length === 0 && Object.keys(map).length > 0 ? undefined : Object.fromEntries(kept);

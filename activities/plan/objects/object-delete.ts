@@ -4,7 +4,7 @@ import { isConflict } from '../../../kube/error.js';
 import { describeKey } from '../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import { waitUntilGone } from './object-wait.js';
-import { lookUp } from './objects.js';
+import { getObjectIfServed } from './objects.js';
 
 export type Deletion =
   | { kind: 'deleted' }
@@ -37,7 +37,7 @@ export async function deleteObject(
 ): Promise<Deletion> {
   const { key } = object;
   const { signal } = options;
-  const found = await lookUp(kube, key, signal);
+  const found = await getObjectIfServed(kube, key, signal);
   if (found === undefined) return { kind: 'absent' };
   const uid = object.uid ?? found.metadata.uid ?? '';
   if (found.metadata.uid !== uid) return { kind: 'absent', replacedBy: found };
@@ -64,12 +64,12 @@ export async function deleteObject(
   const waited = waitedMs();
   return {
     kind: 'terminating',
-    message: terminating(key, result.left, waited),
+    message: describeTerminating(key, result.left, waited),
     final: waited >= options.finalizerWaitMs,
   };
 }
 
-function terminating(key: ObjectKey, left: KubeObject, waitedMs: number): string {
+function describeTerminating(key: ObjectKey, left: KubeObject, waitedMs: number): string {
   const finalizers = left.metadata.finalizers ?? [];
   const why =
     finalizers.length === 0

@@ -1,9 +1,9 @@
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
-import { observe } from './observe.js';
+import { watchObjectsUntil } from './observe.js';
 
 /** The result of waiting for an object to be deleted. */
-export type Gone = { gone: true } | { gone: false; left: KubeObject };
+export type DeletionWaitResult = { gone: true } | { gone: false; left: KubeObject };
 
 /**
  * Waits until the object with this UID is gone. A different object with the same name is ignored.
@@ -14,10 +14,10 @@ export async function waitUntilGone(
   kube: KubeClient,
   object: { key: ObjectKey; uid: string },
   options: { signal: AbortSignal; timeoutMs: number },
-): Promise<Gone> {
+): Promise<DeletionWaitResult> {
   const { key, uid } = object;
   let left: KubeObject | undefined;
-  const gone = await observe(
+  const gone = await watchObjectsUntil(
     kube,
     { object: { apiVersion: key.apiVersion, kind: key.kind, namespace: key.namespace, name: key.name } },
     (state) => {

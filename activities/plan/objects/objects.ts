@@ -35,7 +35,7 @@ export function referenceTo(key: ObjectKey, uid?: string): ObjectReference {
 }
 
 /** Extracts the key from a recorded reference. Returns undefined if the reference is incomplete. */
-export function keyIn(reference: ObjectReference): ObjectKey | undefined {
+export function keyFromReference(reference: ObjectReference): ObjectKey | undefined {
   const { apiVersion, kind } = reference;
   return apiVersion === undefined || kind === undefined
     ? undefined
@@ -47,14 +47,14 @@ function pickKey({ apiVersion, kind, name, namespace }: ObjectKey): ObjectKey {
 }
 
 /** Whether `whole` contains everything in `part`. Lists must be equal. */
-export function isWithin(part: unknown, whole: unknown): boolean {
+export function isDeepSubset(part: unknown, whole: unknown): boolean {
   if (!isObject(part)) return JSON.stringify(part) === JSON.stringify(whole);
   if (!isObject(whole)) return false;
-  return Object.entries(part).every(([key, value]) => isWithin(value, whole[key]));
+  return Object.entries(part).every(([key, value]) => isDeepSubset(value, whole[key]));
 }
 
 /** Gets an object. Returns undefined if it does not exist or its kind is not served. */
-export async function lookUp(
+export async function getObjectIfServed(
   kube: KubeClient,
   key: ObjectKey,
   signal: AbortSignal,

@@ -2,11 +2,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError, isRetryable } from '../../../kube/error.js';
 import { listAndWatch } from '../../../kube/list-and-watch.js';
-import { startTimer } from '../../../kube/long-timer.js';
+import { startLongTimer } from '../../../kube/long-timer.js';
 import type { KubeObject } from '../../../kube/object.js';
 
 /** A set of objects to watch. */
-export interface Selection {
+export interface WatchSelection {
   apiVersion: string;
   kind: string;
   namespace?: string | undefined;
@@ -23,7 +23,7 @@ export interface ObserveOptions {
 }
 
 /** Delay before restarting a failed watch, and the polling interval if watching is forbidden. */
-const PAUSE_MS = 1000;
+const RETRY_INTERVAL_MS = 1000;
 
 /**
  * Watches several selections until `check` returns a value. `check` is called with the initial state and after every
@@ -34,9 +34,9 @@ const PAUSE_MS = 1000;
  * @returns the value from `check`, or undefined on timeout
  * @throws the signal's reason if it is aborted, and {@link KubeError} if a selection cannot be read at all
  */
-export async function observe<Name extends string, T>(
+export async function watchObjectsUntil<Name extends string, T>(
   kube: KubeClient,
-  selections: Record<Name, Selection>,
+  selections: Record<Name, WatchSelection>,
   check: (state: Record<Name, KubeObject[]>) => T | undefined,
   options: ObserveOptions,
 ): Promise<T | undefined> {
@@ -48,7 +48,7 @@ export async function observe<Name extends string, T>(
   let wake = (): void => {};
   let problem: { error: unknown } | undefined;
   const sources = names.map((name) =>
-    feed(kube, selections[name], stop.signal, (objects) => {
+    streamObjects(kube, selections[name], stop.signal, (objects) => {
       state.set(name, objects);
       wake();
     }).catch((error: unknown) => {
@@ -76,7 +76,7 @@ export async function observe<Name extends string, T>(
       }
       const left = end - Date.now();
       if (left <= 0) return undefined;
-      const endTimer = startTimer(Math.min(left, options.recheckMs ?? left), wake);
+      const endTimer = startLongTimer(Math.min(left, options.recheckMs ?? left), wake);
       await changed;
       endTimer();
     }
@@ -93,24 +93,24 @@ export async function observe<Name extends string, T>(
  * @param report receives all objects and the one that changed; if `changed` is absent, any of them may have changed
  * @throws KubeError if the selection cannot be read at all
  */
-export async function feed(
+export async function streamObjects(
   kube: KubeClient,
-  selection: Selection,
+  selection: WatchSelection,
   signal: AbortSignal,
   report: (objects: ReadonlyMap<string, KubeObject>, changed?: KubeObject) => void,
 ): Promise<void> {
   try {
-    await feedByWatch(kube, selection, signal, report);
+    await streamByWatch(kube, selection, signal, report);
   } catch (error) {
     const mayRead = error instanceof KubeError && error.code === 403 && selection.name !== undefined;
     if (!mayRead) throw error;
-    await feedByPolls(kube, selection, signal, report);
+    await streamByPolling(kube, selection, signal, report);
   }
 }
 
-async function feedByWatch(
+async function streamByWatch(
   kube: KubeClient,
-  selection: Selection,
+  selection: WatchSelection,
   signal: AbortSignal,
   report: (objects: ReadonlyMap<string, KubeObject>, changed?: KubeObject) => void,
 ): Promise<void> {
@@ -129,7 +129,7 @@ async function feedByWatch(
       return { items, version: metadata.resourceVersion };
     },
     watch: (version) => kube.watch(type, { ...options, resourceVersion: version }),
-    backoff: { minMs: PAUSE_MS, maxMs: PAUSE_MS },
+    backoff: { minMs: RETRY_INTERVAL_MS, maxMs: RETRY_INTERVAL_MS },
     signal,
   });
   for await (const step of steps) {
@@ -147,9 +147,9 @@ async function feedByWatch(
 }
 
 /** Polls an object that may be read but not watched. */
-async function feedByPolls(
+async function streamByPolling(
   kube: KubeClient,
-  selection: Selection,
+  selection: WatchSelection,
   signal: AbortSignal,
   report: (objects: ReadonlyMap<string, KubeObject>) => void,
 ): Promise<void> {
@@ -160,13 +160,13 @@ async function feedByPolls(
       if (signal.aborted) return;
       if (!isRetryable(error)) throw error;
     }
-    await sleep(PAUSE_MS, undefined, { signal }).catch(() => undefined);
+    await sleep(RETRY_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
   }
 }
 
 async function readOne(
   kube: KubeClient,
-  selection: Selection,
+  selection: WatchSelection,
   signal: AbortSignal,
 ): Promise<Map<string, KubeObject>> {
   const { apiVersion, kind, namespace, name = '' } = selection;

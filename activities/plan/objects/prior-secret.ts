@@ -4,7 +4,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { API_VERSION, LABELS, PRIOR_STATE_TYPE } from '../../../api/core/group.js';
 import { positionLabel } from '../../../api/plan/naming.js';
 import type { ActionAddress } from '../../../api/plan/snapshot/run.js';
-import type { Sealer, SealState } from '../../../api/core/seal.js';
+import type { Sealer, SealVerification } from '../../../api/core/seal.js';
 import type { KubeObject } from '../../../kube/object.js';
 
 /** The action that the state belongs to. For an undo, this is the execution being undone. */
@@ -15,15 +15,15 @@ export interface PriorOwner {
 }
 
 /** Which state is stored: before the action or after it. */
-export type Part = 'prior' | 'after';
+export type PriorStatePart = 'prior' | 'after';
 
 /** A part as stored in a Secret. */
-export interface Kept {
+export interface StoredPriorPart {
   field: string;
   json: string;
   digest: string;
   /** The result of verifying its seal. `wrong` if it has none. */
-  sealState: SealState;
+  sealState: SealVerification;
   hasSeal: boolean;
 }
 
@@ -38,18 +38,22 @@ const MAX_PLAIN_BYTES = 64 * 1024;
 /** Limits how far a tampered Secret can expand when decompressed. */
 const MAX_INFLATED_BYTES = 64 * 1024 * 1024;
 
-const sealOf = (part: Part): string => `${part}.seal`;
+const sealFieldOf = (part: PriorStatePart): string => `${part}.seal`;
 const inBase64 = (text: string): string => Buffer.from(text).toString('base64');
 
 /** The data covered by a part's seal: the execution, the action and the content digest. */
-const sealed = ({ execution, at }: PriorOwner, digest: string): unknown => ({
+const sealPayload = ({ execution, at }: PriorOwner, digest: string): unknown => ({
   uid: execution.uid,
   at,
   digest,
 });
 
 /** Builds an action's Secret, owned by its execution. */
-export const priorSecret = (owner: PriorOwner, name: string, data: Record<string, string>): PriorSecret => ({
+export const buildPriorSecret = (
+  owner: PriorOwner,
+  name: string,
+  data: Record<string, string>,
+): PriorSecret => ({
   apiVersion: 'v1',
   kind: 'Secret',
   type: PRIOR_STATE_TYPE,
@@ -66,12 +70,15 @@ export const priorSecret = (owner: PriorOwner, name: string, data: Record<string
  * Whether a Secret claims to belong to an execution. Anyone who can create Secrets can forge this claim. A Secret
  * restored from a backup is owned by the restored copy of its execution, but its label still has the previous UID.
  */
-export const isOwnedBy = ({ metadata }: PriorSecret, { execution }: PriorOwner): boolean =>
+export const isPriorSecretOwnedBy = ({ metadata }: PriorSecret, { execution }: PriorOwner): boolean =>
   metadata.labels?.[LABELS.execution] === execution.uid ||
   metadata.ownerReferences?.some((reference) => reference.uid === execution.uid) === true;
 
 /** Encodes a part for storage, and returns its size in the Secret. */
-export function pack(part: Part, json: string): { field: string; value: string; bytes: number } {
+export function packPriorPart(
+  part: PriorStatePart,
+  json: string,
+): { field: string; value: string; bytes: number } {
   const plain = Buffer.from(json);
   const isSmall = plain.length <= MAX_PLAIN_BYTES;
   const bytes = isSmall ? plain : gzipSync(plain);
@@ -82,31 +89,31 @@ export function pack(part: Part, json: string): { field: string; value: string; 
 /** The Secret entries for a packed part and its seal. */
 export function sealedEntries(
   owner: PriorOwner,
-  part: Part,
+  part: PriorStatePart,
   { json, field, value }: { json: string; field: string; value: string },
   sealer: Sealer,
 ): Record<string, string> {
-  const seal = sealer.seal(part, sealed(owner, digestOf(json)));
-  return { [field]: value, [sealOf(part)]: inBase64(seal) };
+  const seal = sealer.seal(part, sealPayload(owner, priorStateDigest(json)));
+  return { [field]: value, [sealFieldOf(part)]: inBase64(seal) };
 }
 
 /** Reads a part and verifies its seal. Returns undefined if the part is absent. */
-export async function unpack(
+export async function unpackPriorPart(
   owner: PriorOwner,
   secret: PriorSecret,
-  part: Part,
+  part: PriorStatePart,
   sealer: Sealer,
-): Promise<Kept | undefined> {
+): Promise<StoredPriorPart | undefined> {
   const found = decode(secret, part);
   if (found === undefined) return undefined;
-  const digest = digestOf(found.json);
-  const text = secret.data?.[sealOf(part)];
+  const digest = priorStateDigest(found.json);
+  const text = secret.data?.[sealFieldOf(part)];
   const seal = text === undefined ? undefined : Buffer.from(text, 'base64').toString('utf8');
-  const sealState = await sealer.verify(part, sealed(owner, digest), seal);
+  const sealState = await sealer.verify(part, sealPayload(owner, digest), seal);
   return { ...found, digest, sealState, hasSeal: seal !== undefined };
 }
 
-function decode({ data }: PriorSecret, part: Part): { field: string; json: string } | undefined {
+function decode({ data }: PriorSecret, part: PriorStatePart): { field: string; json: string } | undefined {
   const plain = data?.[`${part}.json`];
   if (plain !== undefined)
     return { field: `${part}.json`, json: Buffer.from(plain, 'base64').toString('utf8') };
@@ -116,10 +123,10 @@ function decode({ data }: PriorSecret, part: Part): { field: string; json: strin
   return { field: `${part}.json.gz`, json: json.toString('utf8') };
 }
 
-export function bytesOf({ data }: PriorSecret, part: Part): number {
+export function priorPartBytes({ data }: PriorSecret, part: PriorStatePart): number {
   const text = data?.[`${part}.json`] ?? data?.[`${part}.json.gz`] ?? '';
   return (text.length * 3) / 4;
 }
 
 /** The hex SHA-256 of the stored JSON. */
-export const digestOf = (json: string): string => createHash('sha256').update(json).digest('hex');
+export const priorStateDigest = (json: string): string => createHash('sha256').update(json).digest('hex');

@@ -12,32 +12,32 @@ import type { ObjectKey } from '../../../kube/object.js';
 import type { PriorRef } from '../../../workflows/plan/contract-tasks.js';
 import { isSameKey } from './objects.js';
 import {
-  bytesOf,
-  digestOf,
-  isOwnedBy,
+  priorPartBytes,
+  priorStateDigest,
+  isPriorSecretOwnedBy,
   MAX_PRIOR_BYTES,
-  pack,
-  priorSecret,
+  packPriorPart,
+  buildPriorSecret,
   sealedEntries,
-  unpack,
+  unpackPriorPart,
 } from './prior-secret.js';
-import type { Kept, PriorOwner, PriorSecret } from './prior-secret.js';
+import type { StoredPriorPart, PriorOwner, PriorSecret } from './prior-secret.js';
 import type { AfterDocument, PriorDocument, PriorProblem, PriorState, PriorStore } from './prior.js';
-import { NotYetVouched } from '../attempt/vouching.js';
+import { SealNotYetVerified } from '../attempt/vouching.js';
 
 /** `kube` uses the controller's identity in the execution's cluster. */
-interface Vault {
+interface StoreDeps {
   kube: KubeClient;
   sealer: Sealer;
 }
 
 /** Creates a store in the execution's cluster. `kube` must use the controller's identity. */
-export function createPriorStore(vault: Vault): PriorStore {
+export function createPriorStore(deps: StoreDeps): PriorStore {
   return {
-    record: (owner, documents, { isRepeated }) => record(vault, owner, documents, isRepeated),
+    record: (owner, documents, { isRepeated }) => record(deps, owner, documents, isRepeated),
     find: (owner, ref, options) =>
-      ref === undefined ? search(vault, owner, options.keyId) : find(vault, owner, ref, options.byDigest),
-    addAfter: (owner, ref, after) => addAfter(vault, owner, ref, after),
+      ref === undefined ? search(deps, owner, options.keyId) : find(deps, owner, ref, options.byDigest),
+    addAfter: (owner, ref, after) => addAfter(deps, owner, ref, after),
   };
 }
 
@@ -48,13 +48,13 @@ const keyOf = ({ namespace }: PriorOwner, name: string): ObjectKey => ({
   name,
 });
 
-const read = ({ kube }: Vault, owner: PriorOwner, name: string): Promise<PriorSecret | undefined> =>
+const read = ({ kube }: StoreDeps, owner: PriorOwner, name: string): Promise<PriorSecret | undefined> =>
   kube.get<PriorSecret>(keyOf(owner, name));
 
 /** The Secret name derived from each key in the keyring, newest first. */
-function namesOf({ sealer }: Vault, owner: PriorOwner): [string, ...string[]] {
+function candidateNames({ sealer }: StoreDeps, owner: PriorOwner): [string, ...string[]] {
   const { execution, at } = owner;
-  const base = earlierName(owner);
+  const base = legacyName(owner);
   const [newest, ...older] = sealer.digits({ uid: execution.uid, at });
   return [`${base}-${newest}`, ...older.map((digits) => `${base}-${digits}`)];
 }
@@ -63,33 +63,41 @@ function namesOf({ sealer }: Vault, owner: PriorOwner): [string, ...string[]] {
  * Reads what a worker recorded under a name. Returns a problem if it cannot be trusted, or undefined if there is no
  * such Secret.
  */
-async function recorded(
-  vault: Vault,
+async function readRecorded(
+  deps: StoreDeps,
   owner: PriorOwner,
   name: string,
-): Promise<Kept | PriorProblem | undefined> {
-  const found = await read(vault, owner, name);
+): Promise<StoredPriorPart | PriorProblem | undefined> {
+  const found = await read(deps, owner, name);
   if (found === undefined) return undefined;
-  const kept = isOwnedBy(found, owner) ? await unpack(owner, found, 'prior', vault.sealer) : undefined;
-  return kept?.sealState.kind === 'sealed' ? kept : forged(keyOf(owner, name));
+  const stored = isPriorSecretOwnedBy(found, owner)
+    ? await unpackPriorPart(owner, found, 'prior', deps.sealer)
+    : undefined;
+  return stored?.sealState.kind === 'sealed' ? stored : forged(keyOf(owner, name));
 }
 
 /** Reads the state after the action, if it was stored. */
-async function afterOf(vault: Vault, owner: PriorOwner, found: PriorSecret): Promise<Kept | undefined> {
-  const { sealer } = vault;
-  const { name } = found.metadata;
-  if (found.data?.['after.elsewhere'] === undefined) return unpack(owner, found, 'after', sealer);
-  const more = await read(vault, owner, name + AFTER_SUFFIX);
-  return more === undefined || !isOwnedBy(more, owner) ? undefined : unpack(owner, more, 'after', sealer);
-}
-
-async function stateOf(
-  vault: Vault,
+async function readAfterState(
+  deps: StoreDeps,
   owner: PriorOwner,
   found: PriorSecret,
-  prior: Kept,
+): Promise<StoredPriorPart | undefined> {
+  const { sealer } = deps;
+  const { name } = found.metadata;
+  if (found.data?.['after.elsewhere'] === undefined) return unpackPriorPart(owner, found, 'after', sealer);
+  const more = await read(deps, owner, name + AFTER_SUFFIX);
+  return more === undefined || !isPriorSecretOwnedBy(more, owner)
+    ? undefined
+    : unpackPriorPart(owner, more, 'after', sealer);
+}
+
+async function loadState(
+  deps: StoreDeps,
+  owner: PriorOwner,
+  found: PriorSecret,
+  prior: StoredPriorPart,
 ): Promise<{ ok: true; state: PriorState } | PriorProblem> {
-  const after = await afterOf(vault, owner, found);
+  const after = await readAfterState(deps, owner, found);
   // An after state may lack a seal (older releases stored none) or use a key that is gone. That is tolerated for an old
   // record, because it only determines which fields are reset to the prior state, which is authenticated.
   const isUnknown = after !== undefined && (after.sealState.kind === 'unknownKey' || !after.hasSeal);
@@ -107,106 +115,108 @@ async function stateOf(
 
 /** Searches for the state recorded by a run that ended without a result. */
 async function search(
-  vault: Vault,
+  deps: StoreDeps,
   owner: PriorOwner,
   keyId: string | undefined,
 ): ReturnType<PriorStore['find']> {
-  const { sealer } = vault;
-  for (const name of namesOf(vault, owner)) {
-    const found = await read(vault, owner, name);
+  const { sealer } = deps;
+  for (const name of candidateNames(deps, owner)) {
+    const found = await read(deps, owner, name);
     if (found === undefined) continue;
-    const prior = isOwnedBy(found, owner) ? await unpack(owner, found, 'prior', sealer) : undefined;
+    const prior = isPriorSecretOwnedBy(found, owner)
+      ? await unpackPriorPart(owner, found, 'prior', sealer)
+      : undefined;
     return prior?.sealState.kind === 'sealed'
-      ? stateOf(vault, owner, found, prior)
+      ? loadState(deps, owner, found, prior)
       : forged(keyOf(owner, name));
   }
-  if (keyId !== undefined && !sealer.knows(keyId)) {
+  if (keyId !== undefined && !sealer.hasKey(keyId)) {
     return missing(
-      keyOf(owner, `${earlierName(owner)}-…`),
+      keyOf(owner, `${legacyName(owner)}-…`),
       `has a name derived from key "${keyId}", which is not in the keyring`,
     );
   }
   // Older releases stored it under a predictable name.
-  const earlier = await read(vault, owner, earlierName(owner));
-  return earlier === undefined || !isOwnedBy(earlier, owner)
+  const earlier = await read(deps, owner, legacyName(owner));
+  return earlier === undefined || !isPriorSecretOwnedBy(earlier, owner)
     ? { ok: true, state: undefined }
-    : forged(keyOf(owner, earlierName(owner)));
+    : forged(keyOf(owner, legacyName(owner)));
 }
 
 /** Records the documents. If an earlier attempt has already done so, its record is used instead. */
 async function record(
-  vault: Vault,
+  deps: StoreDeps,
   owner: PriorOwner,
   documents: PriorDocument[],
   isRepeated: boolean,
 ): ReturnType<PriorStore['record']> {
-  const { kube, sealer } = vault;
+  const { kube, sealer } = deps;
   const json = canonicalJson(documents);
-  const packed = pack('prior', json);
+  const packed = packPriorPart('prior', json);
   if (packed.bytes > MAX_PRIOR_BYTES) return tooLarge(packed.bytes);
-  const [name, ...older] = namesOf(vault, owner);
+  const [name, ...older] = candidateNames(deps, owner);
   for (const earlier of isRepeated ? older : []) {
-    const known = await recorded(vault, owner, earlier);
+    const known = await readRecorded(deps, owner, earlier);
     if (known !== undefined) return 'ok' in known ? known : { ok: true, prior: refTo(earlier, known) };
   }
   const data = sealedEntries(owner, 'prior', { ...packed, json }, sealer);
   try {
-    await kube.create(priorSecret(owner, name, data));
-    return { ok: true, prior: { name, key: packed.field, digest: digestOf(json) } };
+    await kube.create(buildPriorSecret(owner, name, data));
+    return { ok: true, prior: { name, key: packed.field, digest: priorStateDigest(json) } };
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
   }
-  const known = await recorded(vault, owner, name);
+  const known = await readRecorded(deps, owner, name);
   if (known === undefined) return missing(keyOf(owner, name), 'is already gone');
   return 'ok' in known ? known : { ok: true, prior: refTo(name, known) };
 }
 
 /** Loads the state that a run reports having recorded. */
 async function find(
-  vault: Vault,
+  deps: StoreDeps,
   owner: PriorOwner,
   ref: PriorRef,
   byDigest: boolean,
 ): ReturnType<PriorStore['find']> {
   const key = keyOf(owner, ref.name);
-  const base = earlierName(owner);
+  const base = legacyName(owner);
   if (ref.name !== base && !ref.name.startsWith(`${base}-`)) return missing(key, 'belongs to another action');
-  const found = await read(vault, owner, ref.name);
+  const found = await read(deps, owner, ref.name);
   if (found === undefined) return missing(key, 'is gone');
-  if (!isOwnedBy(found, owner)) return missing(key, 'belongs to something else');
-  const prior = await unpack(owner, found, 'prior', vault.sealer);
+  if (!isPriorSecretOwnedBy(found, owner)) return missing(key, 'belongs to something else');
+  const prior = await unpackPriorPart(owner, found, 'prior', deps.sealer);
   if (prior === undefined) return missing(key, 'holds no state');
   const isSame = prior.digest === ref.digest;
   if (prior.sealState.kind === 'sealed')
-    return isSame ? stateOf(vault, owner, found, prior) : missing(key, 'has since been modified');
-  if (byDigest && isSame) return stateOf(vault, owner, found, prior);
+    return isSame ? loadState(deps, owner, found, prior) : missing(key, 'has since been modified');
+  if (byDigest && isSame) return loadState(deps, owner, found, prior);
   if (prior.sealState.kind === 'unknownKey' && isSame) {
     const { keyId: id } = prior.sealState;
     const message = `Secret ${owner.namespace}/${ref.name} is sealed with key "${id}", which is not in this worker's keyring; restore the key`;
-    throw new NotYetVouched('SealKeyUnknown', message);
+    throw new SealNotYetVerified('SealKeyUnknown', message);
   }
   return forged(key);
 }
 
 /** Merges the after state of these objects into the stored one. Uses a separate Secret if it does not fit. */
 async function addAfter(
-  vault: Vault,
+  deps: StoreDeps,
   owner: PriorOwner,
   ref: PriorRef,
   after: AfterDocument[],
 ): Promise<void> {
-  const { kube, sealer } = vault;
+  const { kube, sealer } = deps;
   const key = keyOf(owner, ref.name);
-  const found = await read(vault, owner, ref.name);
-  if (found === undefined || !isOwnedBy(found, owner)) return;
-  const before = await afterOf(vault, owner, found);
+  const found = await read(deps, owner, ref.name);
+  if (found === undefined || !isPriorSecretOwnedBy(found, owner)) return;
+  const before = await readAfterState(deps, owner, found);
   const known = before?.sealState.kind === 'sealed' ? (JSON.parse(before.json) as AfterDocument[]) : [];
   const others = known.filter((one) => !after.some((other) => isSameKey(one.key, other.key)));
   const json = canonicalJson([...others, ...after]);
-  const packed = pack('after', json);
+  const packed = packPriorPart('after', json);
   const entries = sealedEntries(owner, 'after', { ...packed, json }, sealer);
   const cleared = { 'after.json': null, 'after.json.gz': null, 'after.seal': null };
-  if (bytesOf(found, 'prior') + packed.bytes <= MAX_PRIOR_BYTES) {
+  if (priorPartBytes(found, 'prior') + packed.bytes <= MAX_PRIOR_BYTES) {
     const data = { ...cleared, 'after.elsewhere': null, ...entries };
     await kube.patch(key, { data }, { kind: 'merge' });
     return;
@@ -214,11 +224,11 @@ async function addAfter(
   if (packed.bytes > MAX_PRIOR_BYTES) return;
   const more = keyOf(owner, ref.name + AFTER_SUFFIX);
   try {
-    await kube.create(priorSecret(owner, more.name, entries));
+    await kube.create(buildPriorSecret(owner, more.name, entries));
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
     const other = await kube.get<PriorSecret>(more);
-    if (other === undefined || !isOwnedBy(other, owner)) return;
+    if (other === undefined || !isPriorSecretOwnedBy(other, owner)) return;
     await kube.patch(more, { data: { ...cleared, ...entries } }, { kind: 'merge' });
   }
   await kube.patch(key, { data: { ...cleared, 'after.elsewhere': 'MQ==' } }, { kind: 'merge' });
@@ -226,20 +236,20 @@ async function addAfter(
 
 const AFTER_SUFFIX = '-after';
 
-const kept = (): Promise<never> => Promise.reject(new Error('nothing is recorded during preflight'));
+const notRecorded = (): Promise<never> => Promise.reject(new Error('nothing is recorded during preflight'));
 
 /** The store for preflight, which never records anything. */
-export const NO_PRIOR_STORE: PriorStore = { record: kept, find: kept, addAfter: kept };
+export const NO_PRIOR_STORE: PriorStore = { record: notRecorded, find: notRecorded, addAfter: notRecorded };
 
 /** The name without the unguessable suffix. Older releases stored the state under this name. */
-const earlierName = ({ execution, at }: PriorOwner): string =>
+const legacyName = ({ execution, at }: PriorOwner): string =>
   priorSecretName({ executionName: execution.name, uid: execution.uid, at });
 
-const refTo = (name: string, { field, digest }: Kept): PriorRef => ({ name, key: field, digest });
+const refTo = (name: string, { field, digest }: StoredPriorPart): PriorRef => ({ name, key: field, digest });
 
 /** Returns a problem if the prior state is too large to record. */
-export function refuseSize(documents: PriorDocument[]): PriorProblem | undefined {
-  const { bytes } = pack('prior', canonicalJson(documents));
+export function checkPriorStateSize(documents: PriorDocument[]): PriorProblem | undefined {
+  const { bytes } = packPriorPart('prior', canonicalJson(documents));
   return bytes > MAX_PRIOR_BYTES ? tooLarge(bytes) : undefined;
 }
 

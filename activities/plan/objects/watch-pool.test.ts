@@ -65,7 +65,7 @@ describe('waits for objects of one kind in one namespace', () => {
   it.each([
     ['share a watch', {}, 5],
     ['use one watch each if watching the whole namespace is forbidden', { namedOnly: true }, 100],
-  ])('%s, and each is notified of its own object', async (_, options, most) => {
+  ])('%s, and each is notified of its own object', async (_, options, expectedWatches) => {
     const { kube, put, key, watches } = setup(options);
     const pool = createWatchPool();
     const names = Array.from({ length: 100 }, (__, index) => `c${index}`);
@@ -77,7 +77,7 @@ describe('waits for objects of one kind in one namespace', () => {
       }),
     );
     await settled();
-    expect(watches.size).toBe(most);
+    expect(watches.size).toBe(expectedWatches);
     names.forEach(put);
     expect(await Promise.all(waits)).toEqual(names);
     await settled();

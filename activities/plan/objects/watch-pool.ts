@@ -1,8 +1,8 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { KubeClient } from '../../../kube/client.js';
-import { startTimer } from '../../../kube/long-timer.js';
+import { startLongTimer } from '../../../kube/long-timer.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
-import { feed, observe } from './observe.js';
+import { streamObjects, watchObjectsUntil } from './observe.js';
 
 /** The identity behind a watch. Owners that may see different objects never share a watch. */
 export interface WatchOwner {
@@ -37,10 +37,10 @@ const SINGLE_WATCHES = 4;
 
 interface Group {
   waits: number;
-  shared?: Shared;
+  shared?: SharedWatch;
 }
 
-interface Shared {
+interface SharedWatch {
   users: number;
   stop: AbortController;
   /** Undefined until the first list. */
@@ -53,15 +53,15 @@ interface Shared {
 export function createWatchPool(): WatchPool {
   const groups = new Map<string, Group>();
   // A shared watch outlives the wait that started it, so it is not part of that wait's trace.
-  const apart = AsyncLocalStorage.snapshot();
+  const runOutsideTrace = AsyncLocalStorage.snapshot();
 
-  function join(group: Group, owner: WatchOwner, key: ObjectKey): Shared {
+  function join(group: Group, owner: WatchOwner, key: ObjectKey): SharedWatch {
     const known = group.shared;
     if (known !== undefined && !known.isBroken) {
       known.users += 1;
       return known;
     }
-    const shared: Shared = {
+    const shared: SharedWatch = {
       users: 1,
       stop: new AbortController(),
       objects: undefined,
@@ -70,10 +70,16 @@ export function createWatchPool(): WatchPool {
     };
     group.shared = shared;
     const { apiVersion, kind, namespace } = key;
-    apart(feed, owner.kube, { apiVersion, kind, namespace }, shared.stop.signal, (objects, changed) => {
-      shared.objects = objects;
-      for (const listener of [...shared.listeners]) listener(changed?.metadata.name);
-    }).catch(() => {
+    runOutsideTrace(
+      streamObjects,
+      owner.kube,
+      { apiVersion, kind, namespace },
+      shared.stop.signal,
+      (objects, changed) => {
+        shared.objects = objects;
+        for (const listener of [...shared.listeners]) listener(changed?.metadata.name);
+      },
+    ).catch(() => {
       // Its users fall back to their own watches.
       shared.isBroken = true;
       for (const listener of [...shared.listeners]) listener(undefined);
@@ -81,7 +87,7 @@ export function createWatchPool(): WatchPool {
     return shared;
   }
 
-  function leave(group: Group, shared: Shared): void {
+  function leave(group: Group, shared: SharedWatch): void {
     shared.users -= 1;
     if (shared.users > 0) return;
     shared.stop.abort();
@@ -99,13 +105,13 @@ export function createWatchPool(): WatchPool {
         if (group.waits > SINGLE_WATCHES) {
           const shared = join(group, owner, key);
           try {
-            const found = await follow(shared, key.name, check, options);
+            const found = await waitOnSharedWatch(shared, key.name, check, options);
             if (found !== BROKEN) return found;
           } finally {
             leave(group, shared);
           }
         }
-        return await observe(owner.kube, { object: key }, ({ object: [found] }) => check(found), {
+        return await watchObjectsUntil(owner.kube, { object: key }, ({ object: [found] }) => check(found), {
           signal: options.signal,
           timeoutMs: until - Date.now(),
         });
@@ -120,8 +126,8 @@ export function createWatchPool(): WatchPool {
 const BROKEN = Symbol('the shared watch has ended');
 
 /** Waits for one object using a shared watch. */
-function follow<T>(
-  shared: Shared,
+function waitOnSharedWatch<T>(
+  shared: SharedWatch,
   name: string,
   check: (object: KubeObject | undefined) => T | undefined,
   { signal, timeoutMs }: { signal: AbortSignal; timeoutMs: number },
@@ -129,7 +135,7 @@ function follow<T>(
   return new Promise((resolve, reject) => {
     const end = (finish: () => void): void => {
       endTimer();
-      shared.listeners.delete(look);
+      shared.listeners.delete(onChange);
       signal.removeEventListener('abort', onAbort);
       finish();
     };
@@ -138,7 +144,7 @@ function follow<T>(
         reject(signal.reason as Error);
       });
     };
-    const look = (changed: string | undefined): void => {
+    const onChange = (changed: string | undefined): void => {
       if (changed !== undefined && changed !== name) return;
       if (shared.isBroken) {
         end(() => {
@@ -148,7 +154,7 @@ function follow<T>(
       }
       if (shared.objects === undefined) return;
       try {
-        const found = check(nameIn(shared.objects, name));
+        const found = check(findByName(shared.objects, name));
         if (found !== undefined)
           end(() => {
             resolve(found);
@@ -159,19 +165,19 @@ function follow<T>(
         });
       }
     };
-    const endTimer = startTimer(timeoutMs, () => {
+    const endTimer = startLongTimer(timeoutMs, () => {
       end(() => {
         resolve(undefined);
       });
     });
     signal.addEventListener('abort', onAbort, { once: true });
-    shared.listeners.add(look);
+    shared.listeners.add(onChange);
     if (signal.aborted) onAbort();
-    else look(undefined);
+    else onChange(undefined);
   });
 }
 
-function nameIn(objects: ReadonlyMap<string, KubeObject>, name: string): KubeObject | undefined {
+function findByName(objects: ReadonlyMap<string, KubeObject>, name: string): KubeObject | undefined {
   for (const object of objects.values()) if (object.metadata.name === name) return object;
   return undefined;
 }

@@ -2,12 +2,12 @@ import { renderString } from '../../../api/plan/template/render.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { KubeError } from '../../../kube/error.js';
-import { untried } from '../../core/finding.js';
+import { untriedFinding } from '../../core/finding.js';
 import type { Finding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
 
 /** Preflight check for a Terraform action: whether its workspace exists and can accept a run. */
-export async function lookAtWorkspace({ action, scope, task, kube, identity }: Attempt): Promise<Finding> {
+export async function preflightWorkspace({ action, scope, task, kube, identity }: Attempt): Promise<Finding> {
   const name = renderString(action.terraform?.workspaceRef.name ?? '', scope);
   const { namespace } = task.run;
   const what = `workspace "${namespace}/${name}"`;
@@ -17,7 +17,9 @@ export async function lookAtWorkspace({ action, scope, task, kube, identity }: A
   } catch (error) {
     // The bridge creates the run, so the plan's service account does not need this permission.
     if (error instanceof KubeError && error.code === 403)
-      return untried(`${identity} is not permitted to read ${what}; a run does not need that permission`);
+      return untriedFinding(
+        `${identity} is not permitted to read ${what}; a run does not need that permission`,
+      );
     throw error;
   }
   if (found === undefined) {
@@ -38,6 +40,6 @@ export async function lookAtWorkspace({ action, scope, task, kube, identity }: A
     const why = ready === undefined ? 'it has not been reconciled yet' : `${ready.reason}: ${ready.message}`;
     return { level: 'warning', reason: ready?.reason ?? 'NotReady', message: `${what} is not ready: ${why}` };
   }
-  const asks = spec.autoApply === true ? '' : '; its plan will wait for an approval';
-  return { level: 'ok', reason: 'Accepted', message: `${what} is ready${asks}` };
+  const approvalNote = spec.autoApply === true ? '' : '; its plan will wait for an approval';
+  return { level: 'ok', reason: 'Accepted', message: `${what} is ready${approvalNote}` };
 }

@@ -5,61 +5,61 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../api/core/json.js';
 import { findDescriptor } from '../../../api/plan/actions/table.js';
-import { hasNames } from '../../../api/core/named-lists.js';
+import { isNamedList } from '../../../api/core/named-lists.js';
 import { keyOf } from '../../../kube/client.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import { describeKey } from '../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
-import { definitionOf, isDefinition } from '../actions/objects/documents.js';
-import { dryRun } from '../actions/objects/dry-run.js';
-import { untried } from '../../core/finding.js';
+import { findCrdSpec, isCrdObject } from '../actions/objects/documents.js';
+import { dryRunWrite } from '../actions/objects/dry-run.js';
+import { untriedFinding } from '../../core/finding.js';
 import type { Finding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
 import { withMarks } from '../objects/marks.js';
-import { readPrior } from '../actions/objects/object-capture.js';
+import { readPriorDocuments } from '../actions/objects/object-capture.js';
 import { patchBody } from '../actions/objects/object-body.js';
 import type { ObjectTask } from '../objects/object-task.js';
 import { isSameKey } from '../objects/objects.js';
-import { listed } from '../actions/objects/ownership.js';
-import { refuseSize } from '../objects/prior-store.js';
+import { formatTruncatedList } from '../actions/objects/ownership.js';
+import { checkPriorStateSize } from '../objects/prior-store.js';
 
 /** The predicted effects of earlier actions in the same run, which later actions may rely on. */
-export interface Foresight {
-  made: { key: ObjectKey; by: string }[];
-  gone: { key: ObjectKey; by: string }[];
+export interface PredictedEffects {
+  written: { key: ObjectKey; by: string }[];
+  deleted: { key: ObjectKey; by: string }[];
   defined: { object: KubeObject; by: string }[];
   applied: { key: ObjectKey; by: string; body: unknown }[];
   /** The API servers already checked for field validation support. */
   servers: Set<string>;
 }
 
-export const createForesight = (): Foresight => ({
-  made: [],
-  gone: [],
+export const createPredictedEffects = (): PredictedEffects => ({
+  written: [],
+  deleted: [],
   defined: [],
   applied: [],
   servers: new Set(),
 });
 
 /** Dry-runs an action's writes and adds them to the predicted effects. */
-export async function tryWrites(
+export async function dryRunActionWrites(
   tasks: readonly ObjectTask[],
   attempt: Attempt,
   findings: Finding[],
-  foresight: Foresight,
+  predicted: PredictedEffects,
 ): Promise<void> {
   const by = `action "${attempt.action.name}"`;
   const objects = tasks.map(({ object }) => object);
   for (const task of tasks) {
-    findings.push(...(await tryWrite(task, objects, attempt, foresight)));
-    findings.push(...contests(task, foresight));
+    findings.push(...(await tryWrite(task, objects, attempt, predicted)));
+    findings.push(...findPlannedConflicts(task, predicted));
     const key = keyOf(task.object);
-    if (task.operation === 'Delete') foresight.gone.push({ key, by });
-    else foresight.made.push({ key, by });
-    if (task.operation === 'Apply') foresight.applied.push({ key, by, body: patchBody(task.object) });
-    if (task.operation !== 'Delete' && isDefinition(task.object)) {
-      foresight.defined.push({ object: task.object, by });
+    if (task.operation === 'Delete') predicted.deleted.push({ key, by });
+    else predicted.written.push({ key, by });
+    if (task.operation === 'Apply') predicted.applied.push({ key, by, body: patchBody(task.object) });
+    if (task.operation !== 'Delete' && isCrdObject(task.object)) {
+      predicted.defined.push({ object: task.object, by });
     }
   }
   const tooLarge = await findTooLarge(tasks, attempt);
@@ -70,11 +70,11 @@ async function tryWrite(
   task: ObjectTask,
   objects: KubeObject[],
   attempt: Attempt,
-  foresight: Foresight,
+  predicted: PredictedEffects,
 ): Promise<Finding[]> {
   const key = keyOf(task.object);
   const marked: ObjectTask = { ...task, object: withMarks(task.object, attempt) };
-  const found = await dryRun(task.operation === 'Delete' ? task : marked, {
+  const found = await dryRunWrite(task.operation === 'Delete' ? task : marked, {
     kube: attempt.kube,
     identity: attempt.identity,
     manager: attempt.manager,
@@ -84,25 +84,25 @@ async function tryWrite(
   const [{ level, reason }] = found;
   if (level !== 'problem') return found;
   if (reason === 'KindNotFound') {
-    if (definitionOf(task.object, objects) !== undefined) {
-      return [untried(`${describeKey(key)}: its kind is defined by the same manifest`)];
+    if (findCrdSpec(task.object, objects) !== undefined) {
+      return [untriedFinding(`${describeKey(key)}: its kind is defined by the same manifest`)];
     }
-    const definer = foresight.defined.find(({ object }) => definitionOf(task.object, [object]) !== undefined);
+    const definer = predicted.defined.find(({ object }) => findCrdSpec(task.object, [object]) !== undefined);
     if (definer !== undefined) {
-      return [untried(`${describeKey(key)} is of a kind that ${definer.by} defines earlier`)];
+      return [untriedFinding(`${describeKey(key)} is of a kind that ${definer.by} defines earlier`)];
     }
   }
   if (reason === 'NotFound') {
-    const maker = foresight.made.find(
+    const creator = predicted.written.find(
       (one) => isSameKey(one.key, key) || (one.key.kind === 'Namespace' && one.key.name === key.namespace),
     );
-    if (maker !== undefined)
-      return [untried(`${describeKey(key)} depends on an object that ${maker.by} creates earlier`)];
+    if (creator !== undefined)
+      return [untriedFinding(`${describeKey(key)} depends on an object that ${creator.by} creates earlier`)];
   }
   if (reason === 'AlreadyExists') {
-    const remover = foresight.gone.find((one) => isSameKey(one.key, key));
+    const remover = predicted.deleted.find((one) => isSameKey(one.key, key));
     if (remover !== undefined) {
-      return [untried(`${describeKey(key)} exists until ${remover.by} deletes it`)];
+      return [untriedFinding(`${describeKey(key)} exists until ${remover.by} deletes it`)];
     }
   }
   return found;
@@ -112,16 +112,19 @@ async function tryWrite(
  * Finds fields that an earlier action of the plan applies with a different value. A dry run cannot detect this, because
  * that action has not run.
  */
-function contests({ operation, object, force }: ObjectTask, { applied }: Foresight): Finding[] {
+function findPlannedConflicts(
+  { operation, object, force }: ObjectTask,
+  { applied }: PredictedEffects,
+): Finding[] {
   if (operation !== 'Apply') return [];
   const key = keyOf(object);
   const latest = new Map<string, string>();
   for (const { key: other, by, body } of applied) {
     if (!isSameKey(other, key)) continue;
-    for (const field of contested(body, patchBody(object), '')) latest.set(field, by);
+    for (const field of findDifferingFields(body, patchBody(object), '')) latest.set(field, by);
   }
   return [...new Set(latest.values())].map((by): Finding => {
-    const fields = listed(
+    const fields = formatTruncatedList(
       [...latest].flatMap(([field, owner]) => (owner === by ? [field] : [])),
       MAX_FIELDS,
     );
@@ -145,17 +148,21 @@ const MAX_FIELDS = 8;
  * Lists the fields that two bodies set to different values. Lists of unnamed items are skipped, because it is unknown
  * whether they are merged.
  */
-function contested(one: unknown, other: unknown, path: string): string[] {
-  if (hasNames(one) && hasNames(other)) {
+function findDifferingFields(one: unknown, other: unknown, path: string): string[] {
+  if (isNamedList(one) && isNamedList(other)) {
     return one.flatMap((item) => {
       const same = other.find(({ name }) => name === item.name);
-      return same === undefined ? [] : contested(item, same, `${path}[name=${JSON.stringify(item.name)}]`);
+      return same === undefined
+        ? []
+        : findDifferingFields(item, same, `${path}[name=${JSON.stringify(item.name)}]`);
     });
   }
   if (Array.isArray(one) || Array.isArray(other)) return [];
   if (!isObject(one) || !isObject(other)) return isDeepStrictEqual(one, other) ? [] : [path];
   return Object.entries(one).flatMap(([key, value]) =>
-    Object.hasOwn(other, key) ? contested(value, other[key], path === '' ? key : `${path}.${key}`) : [],
+    Object.hasOwn(other, key)
+      ? findDifferingFields(value, other[key], path === '' ? key : `${path}.${key}`)
+      : [],
   );
 }
 
@@ -163,7 +170,7 @@ function contested(one: unknown, other: unknown, path: string): string[] {
 async function findTooLarge(tasks: readonly ObjectTask[], attempt: Attempt): Promise<Finding | undefined> {
   if (tasks.every(({ operation }) => operation === 'Create')) return undefined;
   try {
-    const { reason, message } = refuseSize(await readPrior(tasks, attempt)) ?? {};
+    const { reason, message } = checkPriorStateSize(await readPriorDocuments(tasks, attempt)) ?? {};
     return reason === undefined || message === undefined ? undefined : { level: 'problem', reason, message };
   } catch (error) {
     // Read errors have already been reported.
@@ -173,33 +180,42 @@ async function findTooLarge(tasks: readonly ObjectTask[], attempt: Attempt): Pro
 }
 
 /** The first Kubernetes version with strict field validation. */
-const CHECKS_FIELDS = { major: 1, minor: 25 };
+const MIN_FIELD_VALIDATION_VERSION = { major: 1, minor: 25 };
 
 /** Whether an API server of this version supports strict field validation. */
-export function checksFields({ major = '', minor = '' }: { major?: string; minor?: string }): boolean {
+export function supportsFieldValidation({
+  major = '',
+  minor = '',
+}: {
+  major?: string;
+  minor?: string;
+}): boolean {
   const [one, two] = [Number.parseInt(major, 10), Number.parseInt(minor, 10)];
   if (Number.isNaN(one) || Number.isNaN(two)) return true;
-  return one > CHECKS_FIELDS.major || (one === CHECKS_FIELDS.major && two >= CHECKS_FIELDS.minor);
+  return (
+    one > MIN_FIELD_VALIDATION_VERSION.major ||
+    (one === MIN_FIELD_VALIDATION_VERSION.major && two >= MIN_FIELD_VALIDATION_VERSION.minor)
+  );
 }
 
 /** Warns that an API server ignores strict field validation, once for each server. */
-export async function warnUnchecked(
+export async function warnIfNoFieldValidation(
   tasks: readonly ObjectTask[],
   { kube, signal }: { kube: KubeClient; signal: AbortSignal },
-  asked: Set<string>,
+  checkedServers: Set<string>,
 ): Promise<Finding | undefined> {
   const isStrict = tasks.some(
     ({ operation, fieldValidation }) => operation !== 'Delete' && fieldValidation !== 'Warn',
   );
-  if (!isStrict || asked.has(kube.server)) return undefined;
-  asked.add(kube.server);
+  if (!isStrict || checkedServers.has(kube.server)) return undefined;
+  checkedServers.add(kube.server);
   try {
     const version = await kube.raw<{ major?: string; minor?: string; gitVersion?: string }>({
       method: 'GET',
       path: '/version',
       signal,
     });
-    if (checksFields(version)) return undefined;
+    if (supportsFieldValidation(version)) return undefined;
     const message = `the API server ${kube.server} is ${version.gitVersion ?? 'older than v1.25'}, which does not validate fields: a misspelled field in a Create, Patch or Replace is silently dropped; v1.25 and later reject it`;
     return { level: 'warning', reason: 'NotChecked', message };
   } catch (error) {

@@ -9,7 +9,7 @@ import { createEgressPolicy } from '../../core/egress.js';
 import type { Attempt } from '../attempt/handler.js';
 import { createHttpHandler } from '../actions/http/http.js';
 import { createNotifyHandler } from '../actions/notify/notify.js';
-import { ownPlaces } from '../../core/own-places.js';
+import { listOwnEndpoints } from '../../core/own-places.js';
 import { preflight } from './preflight.js';
 import { NO_PRIOR_STORE } from '../objects/prior-store.js';
 
@@ -17,7 +17,7 @@ const NAMESPACE = 'shop';
 /** These tests make no Kubernetes API calls. */
 const kube = {} as KubeClient;
 const egress = createEgressPolicy({
-  never: ownPlaces({ temporal: 'temporal.example:7233', workerPorts: [8081], never: [] }),
+  never: listOwnEndpoints({ temporal: 'temporal.example:7233', workerPorts: [8081], never: [] }),
   apiServers: ['https://10.0.0.1:6443'],
   deny: ['denied.example'],
 });
@@ -35,7 +35,7 @@ const mail = (host: string, port?: number): Action =>
     email: { host, from: 'a@x.example', to: ['b@x.example'], ...(port !== undefined && { port }) },
   });
 
-async function tried(
+async function runPreflight(
   action: Action,
   options: { policies?: DRPolicySpec[]; listsUnknown?: boolean } = {},
 ): Promise<string> {
@@ -105,14 +105,14 @@ describe('an action whose destination the run would reject', () => {
     ['loopback, in an email', mail('127.0.0.1', 25), []],
     ['a host that no policy allows, in an email', mail('mail.example'), HOSTS],
   ])('is reported as a problem, with the same message as in the run: %s', async (_, action, policies) => {
-    const found = await tried(action, { policies });
+    const found = await runPreflight(action, { policies });
     expect(found).toMatch(/^problem (Egress|Policy)Refused: .* is not allowed: /);
     expect(found).toBe(`problem ${await run(action, policies)}`);
   });
 
   it("is only a warning if the workers' egress lists are unknown and might allow it", async () => {
     const of = async (action: Action, policies: DRPolicySpec[] = []): Promise<string | undefined> =>
-      (await tried(action, { policies, listsUnknown: true })).split(':', 1)[0];
+      (await runPreflight(action, { policies, listsUnknown: true })).split(':', 1)[0];
     expect(await of(http('http://127.0.0.1:9000/'))).toBe('warning EgressRefused');
     expect(await of(mail('127.0.0.1', 25))).toBe('warning EgressRefused');
     expect(await of(http('http://temporal.example:7233/'))).toBe('problem EgressRefused');
@@ -125,7 +125,7 @@ describe('an action whose destination the run would reject', () => {
       notify({ url: 'https://gslb.example/hook' }),
       mail('gslb.example'),
     ]) {
-      expect(await tried(action, { policies: HOSTS })).toMatch(/^untried /);
+      expect(await runPreflight(action, { policies: HOSTS })).toMatch(/^untried /);
     }
   });
 });

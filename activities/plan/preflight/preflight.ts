@@ -7,7 +7,7 @@ import { pino } from 'pino';
 import { findDescriptor } from '../../../api/plan/actions/table.js';
 import { isStepType } from '../../../api/plan/actions/traits.js';
 import { fieldManager, idempotencyKey } from '../../../api/plan/naming.js';
-import { describeLiteral, placeholderIn } from '../../../api/plan/template/parameters.js';
+import { describeLiteralPlaceholder, placeholderIn } from '../../../api/plan/template/parameters.js';
 import type { Policy } from '../../../api/plan/policy.js';
 import { RenderError } from '../../../api/plan/template/render.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
@@ -22,21 +22,21 @@ import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
 import { withBoundedSignal } from '../../core/bounded-signal.js';
 import { HANDLERS } from '../actions/index.js';
-import { problem, untried } from '../../core/finding.js';
+import { problemFinding, untriedFinding } from '../../core/finding.js';
 import type { Finding } from '../../core/finding.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import type { Attempt, Handler } from '../attempt/handler.js';
 import { fromKubeError } from '../../core/kube-errors.js';
-import { lookAtWorkspace } from './look-at-workspace.js';
-import { createForesight, tryWrites, warnUnchecked } from './preflight-writes.js';
-import type { Foresight } from './preflight-writes.js';
-import { createTargets } from '../attempt/target.js';
+import { preflightWorkspace } from './look-at-workspace.js';
+import { createPredictedEffects, dryRunActionWrites, warnIfNoFieldValidation } from './preflight-writes.js';
+import type { PredictedEffects } from './preflight-writes.js';
+import { createTargetConnector } from '../attempt/target.js';
 import { NO_PRIOR_STORE } from '../objects/prior-store.js';
 
 export type { Finding } from '../../core/finding.js';
-export { ownPlaces } from '../../core/own-places.js';
-export { readPlace } from '../../core/places.js';
-export { createPolicies } from '../attempt/policies.js';
+export { listOwnEndpoints } from '../../core/own-places.js';
+export { parseEndpoint } from '../../core/places.js';
+export { createPolicyCache } from '../attempt/policies.js';
 
 export interface PreflightOptions {
   snapshot: Snapshot;
@@ -76,8 +76,8 @@ const ACTION_MS = 30_000;
 export async function preflight(options: PreflightOptions): Promise<ActionPreflight[]> {
   const { snapshot } = options;
   const results: ActionPreflight[] = [];
-  const foresight = createForesight();
-  const targets = createTargets(options.egress);
+  const predicted = createPredictedEffects();
+  const targets = createTargetConnector(options.egress);
   const run: RunIdentity = {
     cluster: 'preflight',
     namespace: options.namespace,
@@ -105,7 +105,7 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
           writes: [],
         };
         await withBoundedSignal(options.signal, ACTION_MS, (signal) =>
-          tryAction(attemptOf(run, at, body, { ...options, signal }), result, foresight, {
+          tryAction(buildPreflightAttempt(run, at, body, { ...options, signal }), result, predicted, {
             ...options,
             targets,
           }),
@@ -123,11 +123,17 @@ function warnOfLiterals({ params }: ActionBody): Finding[] {
     const found = placeholderIn(value);
     return found === undefined
       ? []
-      : [{ level: 'warning', reason: 'LiteralPlaceholder', message: describeLiteral(name, found) }];
+      : [
+          {
+            level: 'warning',
+            reason: 'LiteralPlaceholder',
+            message: describeLiteralPlaceholder(name, found),
+          },
+        ];
   });
 }
 
-function attemptOf(
+function buildPreflightAttempt(
   run: RunIdentity,
   at: ActionTask['at'],
   { action, params, manager = '' }: ActionBody,
@@ -163,14 +169,14 @@ function attemptOf(
     kube,
     identity,
     policy,
-    home: kube,
+    management: kube,
     priors: NO_PRIOR_STORE,
     isRepeated: false,
     log: pino({ level: 'silent' }),
     beforeEffect() {
       throw new Error('a preflight must not have side effects');
     },
-    say: () => undefined,
+    reportProgress: () => undefined,
     remember: () => undefined,
     remembered: undefined,
   };
@@ -179,13 +185,15 @@ function attemptOf(
 async function tryAction(
   attempt: Attempt,
   result: ActionPreflight,
-  foresight: Foresight,
-  reach: Pick<PreflightOptions, 'egress' | 'listsUnknown'> & { targets: ReturnType<typeof createTargets> },
+  predicted: PredictedEffects,
+  reach: Pick<PreflightOptions, 'egress' | 'listsUnknown'> & {
+    targets: ReturnType<typeof createTargetConnector>;
+  },
 ): Promise<void> {
   const { findings } = result;
   try {
     if (isSkipped(attempt)) {
-      findings.push(untried('its condition (when) is false with these parameters'));
+      findings.push(untriedFinding('its condition (when) is false with these parameters'));
       return;
     }
     const { action, kube, signal } = attempt;
@@ -194,7 +202,7 @@ async function tryAction(
       const reader = { kube, namespace: attempt.task.run.plan.namespace, signal };
       const target = await reach.targets.open(action.target, attempt.scope, reader);
       if ('kind' in target) {
-        findings.push(problem(target));
+        findings.push(problemFinding(target));
         return;
       }
       const { hostname, port } = target.server;
@@ -205,9 +213,9 @@ async function tryAction(
       }
       acting = { ...attempt, kube: target.kube, identity: target.identity };
     }
-    await tryHandler(acting, result, foresight, reach);
+    await tryHandler(acting, result, predicted, reach);
   } catch (error) {
-    findings.push(explain(error, attempt));
+    findings.push(errorToFinding(error, attempt));
   }
 }
 
@@ -215,38 +223,38 @@ async function tryAction(
 async function tryHandler(
   attempt: Attempt,
   result: ActionPreflight,
-  foresight: Foresight,
+  predicted: PredictedEffects,
   { egress, listsUnknown = false }: Pick<PreflightOptions, 'egress' | 'listsUnknown'>,
 ): Promise<void> {
   const { findings, type } = result;
-  const way = findDescriptor(type)?.preflight ?? 'nothing';
+  const mode = findDescriptor(type)?.preflight ?? 'nothing';
   if (type === 'Terraform') {
-    findings.push(await lookAtWorkspace(attempt));
+    findings.push(await preflightWorkspace(attempt));
     return;
   }
-  if (way === 'nothing' || isStepType(type)) {
-    findings.push(untried(`${type} changes nothing in a cluster`));
+  if (mode === 'nothing' || isStepType(type)) {
+    findings.push(untriedFinding(`${type} changes nothing in a cluster`));
     return;
   }
   const handler: Handler = HANDLERS[type]({ egress });
-  if (way === 'look' && handler.look !== undefined) {
+  if (mode === 'look' && handler.look !== undefined) {
     findings.push(await handler.look(attempt, { listsUnknown }));
     return;
   }
   if (handler.writes === undefined) throw new Error(`action type ${type} has no preflight implementation`);
   // Objects on a target cluster are unrelated to those with the same names here.
-  const known = attempt.action.target === undefined ? foresight : createForesight();
+  const known = attempt.action.target === undefined ? predicted : createPredictedEffects();
   const writes = await handler.writes({ ...attempt, defined: known.defined.map(({ object }) => object) });
   if (!writes.ok) {
-    findings.push(problem(writes));
+    findings.push(problemFinding(writes));
     return;
   }
   result.writes.push(...writes.tasks.map(({ operation, object }) => ({ operation, object })));
   if (writes.warning !== undefined) {
     findings.push({ level: 'warning', reason: 'Warning', message: writes.warning });
   }
-  await tryWrites(writes.tasks, attempt, findings, known);
-  const unchecked = await warnUnchecked(writes.tasks, attempt, foresight.servers);
+  await dryRunActionWrites(writes.tasks, attempt, findings, known);
+  const unchecked = await warnIfNoFieldValidation(writes.tasks, attempt, predicted.servers);
   if (unchecked !== undefined) findings.push(unchecked);
 }
 
@@ -264,13 +272,13 @@ function isSkipped({ action, scope, task }: Attempt): boolean {
   return 'value' in result && !result.value;
 }
 
-function explain(error: unknown, attempt: Attempt): Finding {
+function errorToFinding(error: unknown, attempt: Attempt): Finding {
   if (error instanceof RenderError) {
     switch (error.reason) {
       case 'UndefinedParameter':
-        return untried(`${error.message}; or pass it with -p`);
+        return untriedFinding(`${error.message}; or pass it with -p`);
       case 'UndefinedOutput':
-        return untried('it uses outputs of earlier actions, which exist only in a run');
+        return untriedFinding('it uses outputs of earlier actions, which exist only in a run');
       default:
         return { level: 'problem', reason: error.reason, message: error.message };
     }

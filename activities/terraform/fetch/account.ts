@@ -1,12 +1,12 @@
 /** Cluster reads for a run. They impersonate the workspace's service account and stay in its namespace (T5.1). */
 import { accountUser, isAccountName, isNamespaceName } from '../../../api/core/service-account.js';
-import { accountIn } from '../../../api/terraform/pinned-specs.js';
+import { getRunServiceAccount } from '../../../api/terraform/pinned-specs.js';
 import type { RunPin } from '../../../api/terraform/run-pin.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { Refused } from '../../../components/terraform/runner/refused.js';
-import { confirmed, type ConfirmIdentity } from '../../core/identity.js';
+import { OperationRefused } from '../../../components/terraform/runner/refused.js';
+import { withIdentityCheck, type ConfirmIdentity } from '../../core/identity.js';
 import { fromKubeError } from '../../core/kube-errors.js';
 import { readSecretKey } from '../../core/secrets.js';
 
@@ -32,45 +32,45 @@ export interface AccountReader {
  *
  * @throws Refused `NoServiceAccount`
  */
-export function accountKube(
+export function createWorkspaceKubeClient(
   { kube, confirmIdentity, controllerIdentity }: ClusterReader,
   { namespace, workspaceName, specs }: RunPin,
   signal: AbortSignal,
 ): { kube: KubeClient; user: string } {
-  const account = accountIn(specs);
+  const account = getRunServiceAccount(specs);
   const where = `workspace ${namespace}/${workspaceName}`;
   if (account === undefined && !controllerIdentity)
-    throw new Refused({
+    throw new OperationRefused({
       reason: 'NoServiceAccount',
       message: `${where} has no service account to impersonate; set spec.serviceAccountName`,
     });
   if ((account !== undefined && !isAccountName(account)) || !isNamespaceName(namespace))
-    throw new Refused({
+    throw new OperationRefused({
       reason: 'NoServiceAccount',
       message: `${where} has an invalid service account name: ${JSON.stringify(account)}`,
     });
   if (account === undefined) return { kube, user: 'the controller' };
   const user = accountUser(namespace, account);
-  return { kube: confirmed(kube.as({ user }), user, { confirm: confirmIdentity, signal }), user };
+  return { kube: withIdentityCheck(kube.as({ user }), user, { confirm: confirmIdentity, signal }), user };
 }
 
 /** @throws Refused `NoServiceAccount` */
-export function readAs(cluster: ClusterReader, pin: RunPin, signal: AbortSignal): AccountReader {
-  const { kube: reader, user } = accountKube(cluster, pin, signal);
+export function createAccountReader(cluster: ClusterReader, pin: RunPin, signal: AbortSignal): AccountReader {
+  const { kube: reader, user } = createWorkspaceKubeClient(cluster, pin, signal);
   const { namespace } = pin;
-  const reading = async <T>(read: () => Promise<T>): Promise<T> => {
+  const withKubeErrors = async <T>(read: () => Promise<T>): Promise<T> => {
     try {
       return await read();
     } catch (error) {
       if (!(error instanceof KubeError)) throw error;
       const failure = fromKubeError(error, { identity: user, effect: 'None' });
       if (failure.kind === 'retry') throw error;
-      throw new Refused({ reason: failure.reason, message: failure.message });
+      throw new OperationRefused({ reason: failure.reason, message: failure.message });
     }
   };
   return {
     async secretKey(ref, what, host) {
-      const read = await reading(() =>
+      const read = await withKubeErrors(() =>
         readSecretKey(ref, what, {
           kube: reader,
           namespace,
@@ -78,14 +78,14 @@ export function readAs(cluster: ClusterReader, pin: RunPin, signal: AbortSignal)
           ...(host !== undefined && { host }),
         }),
       );
-      if ('kind' in read) throw new Refused({ reason: read.reason, message: read.message });
+      if ('kind' in read) throw new OperationRefused({ reason: read.reason, message: read.message });
       return read.text;
     },
     async configMap(name, what) {
       const key = { apiVersion: 'v1', kind: 'ConfigMap', namespace, name };
-      const found = await reading(() => reader.get<ConfigMap>(key, { signal }));
+      const found = await withKubeErrors(() => reader.get<ConfigMap>(key, { signal }));
       if (found === undefined)
-        throw new Refused({
+        throw new OperationRefused({
           reason: 'ConfigMapNotFound',
           message: `ConfigMap ${namespace}/${name}, ${what}, does not exist; create it`,
         });

@@ -10,21 +10,21 @@ import { MAX_ARCHIVE_BYTES } from '../../../api/terraform/bounds.js';
 import type { PinnedSpecs } from '../../../api/terraform/pinned-specs.js';
 import type { RunPin, RunSnapshot } from '../../../api/terraform/run-pin.js';
 import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
-import { makePrivate } from '../../../components/terraform/shared/durable-files.js';
+import { createPrivateFolder } from '../../../components/terraform/shared/durable-files.js';
 import { unpackArchive } from '../../../components/terraform/runner/archive-files.js';
-import { Refused, orRefused } from '../../../components/terraform/runner/refused.js';
+import { OperationRefused, throwIfRefusal } from '../../../components/terraform/runner/refused.js';
 import type { FetchAnswer } from '../../../workflows/terraform/contract-activities.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import type { IacServer } from '../iac-server.js';
-import { askServer, refused } from '../refusals.js';
-import { readAs, type AccountReader, type ClusterReader } from './account.js';
-import { download, unzipped } from './download.js';
+import { awaitServerResponse, refusedAnswer } from '../refusals.js';
+import { createAccountReader, type AccountReader, type ClusterReader } from './account.js';
+import { downloadArchive, decompressArchive } from './download.js';
 import { fetchCommit } from './git.js';
-import { insistent } from './not-fetched.js';
+import { withFetchRetries } from './not-fetched.js';
 import { packArchive } from './pack.js';
-import { remoteDataFiles } from './remote-data.js';
-import { fileOf, filesIn, type SourceEntry } from './source.js';
-import { variablesOf } from './variables.js';
+import { buildRemoteDataFiles } from './remote-data.js';
+import { createInMemoryFile, listSourceEntries, type SourceEntry } from './source.js';
+import { resolveRunVariables } from './variables.js';
 
 export interface FetchDeps {
   server: IacServer;
@@ -37,7 +37,7 @@ export interface FetchDeps {
 }
 
 /** The context of a single fetch. */
-interface Fetching extends FetchDeps {
+interface FetchContext extends FetchDeps {
   pin: RunPin;
   specs: PinnedSpecs;
   reader: AccountReader;
@@ -49,42 +49,51 @@ interface Fetching extends FetchDeps {
 const PAUSE_MS = 1000;
 
 /** Fetches the inputs of a run, unless it already has a snapshot. Rejections are returned, not thrown. */
-export async function fetchRun(deps: FetchDeps, run: string, signal: AbortSignal): Promise<FetchAnswer> {
+export async function fetchRunInputs(
+  deps: FetchDeps,
+  run: string,
+  signal: AbortSignal,
+): Promise<FetchAnswer> {
   const { server } = deps;
-  const pin = await askServer(server.pin(run));
+  const pin = await awaitServerResponse(server.pin(run));
   const known = await server.snapshot(run);
-  if (known !== undefined) return fetched(known);
+  if (known !== undefined) return toFetchAnswer(known);
   const folder = await mkdtemp(join(tmpdir(), 'drover-fetch-'));
   try {
     const { specs } = pin;
-    if (specs === undefined) return refused('InvalidConfiguration', `run ${run} is pinned without its specs`);
-    const reader = readAs(deps.cluster, pin, signal);
-    return fetched(await fetchAll({ ...deps, pin, specs, reader, folder, signal }));
+    if (specs === undefined)
+      return refusedAnswer('InvalidConfiguration', `run ${run} is pinned without its specs`);
+    const reader = createAccountReader(deps.cluster, pin, signal);
+    return toFetchAnswer(await fetchAll({ ...deps, pin, specs, reader, folder, signal }));
   } catch (error) {
-    if (error instanceof Refused) return refused(error.reason, error.message);
+    if (error instanceof OperationRefused) return refusedAnswer(error.reason, error.message);
     throw error;
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
 }
 
-const fetched = ({ lineage, serial, commit }: RunSnapshot): FetchAnswer => ({
+const toFetchAnswer = ({ lineage, serial, commit }: RunSnapshot): FetchAnswer => ({
   kind: 'fetched',
   lineage,
   serial,
   ...(commit !== undefined && { commit }),
 });
 
-async function fetchAll(fetching: Fetching): Promise<RunSnapshot> {
-  const { server, pin, specs, reader, folder } = fetching;
+async function fetchAll(context: FetchContext): Promise<RunSnapshot> {
+  const { server, pin, specs, reader, folder } = context;
   const { run, workdir } = pin;
-  const source = sourceOf(pin, specs);
-  const { entries, commit } = await bring(source, fetching);
-  const remote = await remoteDataFiles(server, run, { remoteData: specs.remoteData, workdir });
+  const source = selectSource(pin, specs);
+  const { entries, commit } = await fetchConfiguration(source, context);
+  const remote = await buildRemoteDataFiles(server, run, { remoteData: specs.remoteData, workdir });
   const archive = join(folder, 'archive.tar');
   await packArchive([...entries, ...remote], { workdir, file: archive });
   // Variables are never written to disk here, because they may be secrets.
-  const variables = await variablesOf(specs.workspace.variables ?? [], specs.run.variables ?? [], reader);
+  const variables = await resolveRunVariables(
+    specs.workspace.variables ?? [],
+    specs.run.variables ?? [],
+    reader,
+  );
   const { digest, isOurs } = await server.storeArchive(run, archive);
   return server.makeSnapshot(run, {
     archive: digest,
@@ -97,50 +106,50 @@ async function fetchAll(fetching: Fetching): Promise<RunSnapshot> {
 type Source = NonNullable<WorkspaceSpec['configuration']>;
 
 /** Only a plan-only run may supply its own configuration (T1.3). */
-function sourceOf({ type }: RunPin, { workspace, run }: PinnedSpecs): Source {
+function selectSource({ type }: RunPin, { workspace, run }: PinnedSpecs): Source {
   if (run.configuration === undefined) return workspace.configuration;
   if (type === 'plan_only') return run.configuration;
-  throw new Refused({
+  throw new OperationRefused({
     reason: 'InvalidConfiguration',
     message: `a ${type} run uses its workspace's configuration; only a plan_only run may supply its own`,
   });
 }
 
-async function bring(
+async function fetchConfiguration(
   { files, configMapRef, git, archive }: Source,
-  fetching: Fetching,
+  context: FetchContext,
 ): Promise<{ entries: SourceEntry[]; commit?: string }> {
-  const { reader, folder, egress, env, signal, pauseMs = PAUSE_MS } = fetching;
+  const { reader, folder, egress, env, signal, pauseMs = PAUSE_MS } = context;
   if (files !== undefined)
-    return { entries: Object.entries(files).map(([path, text]) => fileOf(path, text)) };
+    return { entries: Object.entries(files).map(([path, text]) => createInMemoryFile(path, text)) };
   if (configMapRef !== undefined) {
     const found = await reader.configMap(configMapRef.name, 'which holds the configuration');
-    return { entries: [...found].map(([path, bytes]) => fileOf(path, bytes)) };
+    return { entries: [...found].map(([path, bytes]) => createInMemoryFile(path, bytes)) };
   }
   if (archive !== undefined) {
     const file = join(folder, 'download');
-    await insistent(() => download(archive, { egress, file, signal }), { pauseMs, signal });
-    return { entries: await unpacked(await unzipped(file), folder) };
+    await withFetchRetries(() => downloadArchive(archive, { egress, file, signal }), { pauseMs, signal });
+    return { entries: await unpackEntries(await decompressArchive(file), folder) };
   }
   if (git === undefined)
-    throw new Refused({
+    throw new OperationRefused({
       reason: 'InvalidConfiguration',
       message: 'configuration must set one of files, configMapRef, git or archive',
     });
-  const credentials = await credentialsOf(git, reader);
-  const { commit, tar } = await insistent(
+  const credentials = await readGitCredentials(git, reader);
+  const { commit, tar } = await withFetchRetries(
     async (attempt) => {
       const own = join(folder, `git-${attempt}`);
-      await makePrivate(own);
+      await createPrivateFolder(own);
       const source = { url: git.url, ref: git.ref, ...(credentials !== undefined && { credentials }) };
       return fetchCommit(source, { egress, folder: own, env, signal });
     },
     { pauseMs, signal },
   );
-  return { entries: await unpacked(tar, folder), commit };
+  return { entries: await unpackEntries(tar, folder), commit };
 }
 
-async function credentialsOf(
+async function readGitCredentials(
   { url, credentialsSecretRef }: NonNullable<Source['git']>,
   reader: AccountReader,
 ): Promise<{ username: string; password: string } | undefined> {
@@ -153,14 +162,14 @@ async function credentialsOf(
 }
 
 /** @throws Refused `InvalidArchive` */
-async function unpacked(tar: string, folder: string): Promise<SourceEntry[]> {
+async function unpackEntries(tar: string, folder: string): Promise<SourceEntry[]> {
   const tree = join(folder, 'tree');
-  await makePrivate(tree);
-  orRefused(await unpackArchive(tar, tree));
-  const entries = await filesIn(tree);
+  await createPrivateFolder(tree);
+  throwIfRefusal(await unpackArchive(tar, tree));
+  const entries = await listSourceEntries(tree);
   const bytes = entries.reduce((sum, entry) => sum + (entry.kind === 'file' ? entry.size : 0), 0);
   if (bytes > MAX_ARCHIVE_BYTES)
-    throw new Refused({
+    throw new OperationRefused({
       reason: 'TooLarge',
       message: `the configuration is ${bytes} bytes; the limit is ${MAX_ARCHIVE_BYTES}`,
     });

@@ -7,9 +7,9 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { errorMessage } from '../../../api/core/errors.js';
-import { secretsOf } from '../../../api/core/redact.js';
-import { PRIVATE_FILE, makePrivate } from '../../../components/terraform/shared/durable-files.js';
-import { Refused } from '../../../components/terraform/runner/refused.js';
+import { createSecretRedactor } from '../../../api/core/redact.js';
+import { PRIVATE_FILE, createPrivateFolder } from '../../../components/terraform/shared/durable-files.js';
+import { OperationRefused } from '../../../components/terraform/runner/refused.js';
 import { portOf } from '../../core/addresses.js';
 import { EgressRefused, type EgressPolicy } from '../../core/egress.js';
 import { NotFetched } from './not-fetched.js';
@@ -31,7 +31,7 @@ export interface GitOptions {
 
 const MAX_TEXT = 4000;
 /** Errors that a retry cannot fix. */
-const FINAL =
+const PERMANENT_ERROR =
   /couldn't find remote ref|Authentication failed|could not read (Username|Password)|not found|not our ref/i;
 const SHORT_COMMIT = /^[0-9a-f]{7,39}$/;
 
@@ -47,8 +47,8 @@ export async function fetchCommit(
 ): Promise<{ commit: string; tar: string }> {
   const { folder } = options;
   const url = new URL(source.url);
-  const pinned = await pinnedAddress(url, options.egress);
-  const git = await gitFor(source, options, pinned);
+  const pinned = await resolvePinnedAddress(url, options.egress);
+  const git = await createGitCommand(source, options, pinned);
   const repository = join(folder, 'repository');
   const tar = join(folder, 'commit.tar');
   const inside = [`--git-dir=${repository}`];
@@ -76,9 +76,9 @@ export async function fetchCommit(
  * Returns the addresses that git must connect to, in libcurl's resolve format, or undefined if the URL contains an IP
  * address.
  */
-async function pinnedAddress(url: URL, egress: EgressPolicy): Promise<string | undefined> {
-  const refuse = (why: string): Refused =>
-    new Refused({ reason: 'EgressRefused', message: `${url.origin} is not allowed: ${why}` });
+async function resolvePinnedAddress(url: URL, egress: EgressPolicy): Promise<string | undefined> {
+  const refuse = (why: string): OperationRefused =>
+    new OperationRefused({ reason: 'EgressRefused', message: `${url.origin} is not allowed: ${why}` });
   if (url.protocol !== 'https:') throw refuse('git repositories can be fetched only over https');
   const why = egress.refuse(url);
   if (why !== undefined) throw refuse(why);
@@ -95,23 +95,23 @@ async function pinnedAddress(url: URL, egress: EgressPolicy): Promise<string | u
   }
 }
 
-async function gitFor(
+async function createGitCommand(
   { url, credentials }: GitSource,
   { folder, env, signal }: GitOptions,
   pinned: string | undefined,
 ): Promise<(args: string[]) => Promise<string>> {
   const home = join(folder, 'home');
-  await makePrivate(home);
-  const secrets = secretsOf();
+  await createPrivateFolder(home);
+  const secrets = createSecretRedactor();
   if (credentials !== undefined) {
     secrets.add(credentials.password);
     await writeFile(join(home, 'username'), credentials.username, { mode: PRIVATE_FILE });
     await writeFile(join(home, 'password'), credentials.password, { mode: PRIVATE_FILE });
     // git reads the credentials from files through this script, so they never appear in arguments or environment
     // variables.
-    const ask =
+    const askpassScript =
       '#!/bin/sh\ncase "$1" in Username*) cat "$HOME/username" ;; *) cat "$HOME/password" ;; esac\n';
-    await writeFile(join(home, 'ask'), ask, { mode: 0o700 });
+    await writeFile(join(home, 'ask'), askpassScript, { mode: 0o700 });
   }
   const certificates = env.GIT_SSL_CAINFO ?? env.SSL_CERT_FILE;
   const own: Record<string, string> = {
@@ -132,17 +132,21 @@ async function gitFor(
     ...(pinned === undefined ? [] : [`http.curloptResolve=${pinned}`]),
   ].flatMap((setting) => ['-c', setting]);
   return async (args) => {
-    const { code, out, err } = await run('git', [...settings, ...args], { env: own, folder: home, signal });
+    const { code, out, err } = await runProcess('git', [...settings, ...args], {
+      env: own,
+      folder: home,
+      signal,
+    });
     if (code === 0) return out;
-    const said = secrets.redact(err).trim().split('\n').at(-1) ?? '';
-    const message = `${url}: git exited with code ${code}: ${said.slice(0, MAX_TEXT)}`;
-    if (FINAL.test(err)) throw new Refused({ reason: 'FetchFailed', message });
+    const lastLine = secrets.redact(err).trim().split('\n').at(-1) ?? '';
+    const message = `${url}: git exited with code ${code}: ${lastLine.slice(0, MAX_TEXT)}`;
+    if (PERMANENT_ERROR.test(err)) throw new OperationRefused({ reason: 'FetchFailed', message });
     throw new NotFetched(message);
   };
 }
 
 /** Runs a process to completion. Aborting the signal kills its whole process group. */
-async function run(
+async function runProcess(
   program: string,
   args: string[],
   { env, folder, signal }: { env: Record<string, string>; folder: string; signal: AbortSignal },

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Refused } from '../../../components/terraform/runner/refused.js';
+import { OperationRefused } from '../../../components/terraform/runner/refused.js';
 
 /** A fetch failed, and a retry may help. */
 export class NotFetched extends Error {
@@ -14,7 +14,7 @@ const MAX_ATTEMPTS = 4;
  * @param pauseMs the delay before the second attempt; it doubles for each later attempt
  * @throws Refused `FetchFailed` if every attempt fails
  */
-export async function insistent<T>(
+export async function withFetchRetries<T>(
   work: (attempt: number) => Promise<T>,
   { pauseMs, signal }: { pauseMs: number; signal: AbortSignal },
 ): Promise<T> {
@@ -24,7 +24,7 @@ export async function insistent<T>(
     } catch (error) {
       if (!(error instanceof NotFetched)) throw error;
       if (attempt === MAX_ATTEMPTS)
-        throw new Refused({
+        throw new OperationRefused({
           reason: 'FetchFailed',
           message: `${error.message} (tried ${MAX_ATTEMPTS} times)`,
         });

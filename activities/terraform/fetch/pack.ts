@@ -5,9 +5,9 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { pack } from 'tar-stream';
 import { checkArchive } from '../../../api/terraform/archive.js';
-import { isConfigFile, refuseConfig } from '../../../api/terraform/config-scan.js';
+import { isConfigFile, validateConfigFiles } from '../../../api/terraform/config-scan.js';
 import { PRIVATE_FILE } from '../../../components/terraform/shared/durable-files.js';
-import { Refused, orRefused } from '../../../components/terraform/runner/refused.js';
+import { OperationRefused, throwIfRefusal } from '../../../components/terraform/runner/refused.js';
 import type { SourceEntry } from './source.js';
 
 /**
@@ -20,9 +20,9 @@ export async function packArchive(
   entries: readonly SourceEntry[],
   { workdir, file }: { workdir: string; file: string },
 ): Promise<void> {
-  const checked = orRefused(checkArchive(entries.map((entry) => ({ size: 0, ...entry }))));
+  const checked = throwIfRefusal(checkArchive(entries.map((entry) => ({ size: 0, ...entry }))));
   const kept = checked.entries.map(({ position, path }) => ({ ...entries[position]!, path }));
-  await lookThrough(kept, workdir);
+  await validateWorkdir(kept, workdir);
   const archive = pack();
   const written = pipeline(archive, createWriteStream(file, { mode: PRIVATE_FILE }));
   const adding = (async () => {
@@ -39,41 +39,42 @@ export async function packArchive(
 }
 
 /** A fixed modification time. Entries do not record when, where or by whom they were created. */
-const BEGINNING = new Date(0);
+const FIXED_MTIME = new Date(0);
 
 async function add(archive: ReturnType<typeof pack>, entry: SourceEntry): Promise<void> {
   const { path: name } = entry;
   if (entry.kind === 'symlink') {
-    archive.entry({ name, type: 'symlink', linkname: entry.target, mtime: BEGINNING });
+    archive.entry({ name, type: 'symlink', linkname: entry.target, mtime: FIXED_MTIME });
     return;
   }
-  const mode = entry.isProgram ? 0o755 : 0o644;
+  const mode = entry.isExecutable ? 0o755 : 0o644;
   const stream = entry.content.stream();
   if (Buffer.isBuffer(stream)) {
-    archive.entry({ name, mode, mtime: BEGINNING }, stream);
+    archive.entry({ name, mode, mtime: FIXED_MTIME }, stream);
     return;
   }
-  const sink = archive.entry({ name, mode, size: entry.size, mtime: BEGINNING });
+  const sink = archive.entry({ name, mode, size: entry.size, mtime: FIXED_MTIME });
   await pipeline(stream instanceof Readable ? stream : Readable.from(stream), sink);
 }
 
-async function lookThrough(entries: readonly SourceEntry[], workdir: string): Promise<void> {
-  const isThere =
+async function validateWorkdir(entries: readonly SourceEntry[], workdir: string): Promise<void> {
+  const workdirExists =
     workdir === '' || entries.some(({ path }) => path === workdir || path.startsWith(`${workdir}/`));
-  if (!isThere)
-    throw new Refused({
+  if (!workdirExists)
+    throw new OperationRefused({
       reason: 'InvalidConfiguration',
       message: `workdir is ${JSON.stringify(workdir)}, but the configuration has no such directory`,
     });
   const files = entries.flatMap((entry) => {
     const folder = posix.dirname(entry.path);
-    const isThere = (folder === '.' ? '' : folder) === workdir && isConfigFile(posix.basename(entry.path));
-    return isThere && entry.kind === 'file' ? [entry] : [];
+    const isRootConfigFile =
+      (folder === '.' ? '' : folder) === workdir && isConfigFile(posix.basename(entry.path));
+    return isRootConfigFile && entry.kind === 'file' ? [entry] : [];
   });
   const texts = await Promise.all(
     files.map(async ({ path, content }) => ({ name: posix.basename(path), text: await content.text() })),
   );
   // Symlink targets are validated on the host, before the engine reads them.
-  const refusal = refuseConfig(texts);
-  if (refusal !== undefined) throw new Refused(refusal);
+  const refusal = validateConfigFiles(texts);
+  if (refusal !== undefined) throw new OperationRefused(refusal);
 }

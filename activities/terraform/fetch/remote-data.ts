@@ -1,8 +1,8 @@
 /** Exposes the outputs of other workspaces as data sources with the `local` backend (T9.4). */
 import type { PinnedRemoteData } from '../../../api/terraform/pinned-specs.js';
-import { Refused } from '../../../components/terraform/runner/refused.js';
+import { OperationRefused } from '../../../components/terraform/runner/refused.js';
 import type { IacServer } from '../iac-server.js';
-import { fileOf, type SourceEntry } from './source.js';
+import { createInMemoryFile, type SourceEntry } from './source.js';
 
 /** The directory, next to the configuration, for state files that contain only outputs. */
 const FOLDER = '.drover-remote-data';
@@ -12,7 +12,7 @@ const FOLDER = '.drover-remote-data';
  *
  * @throws Refused `OutputsNotShared`, `NoOutputs`
  */
-export async function remoteDataFiles(
+export async function buildRemoteDataFiles(
   server: Pick<IacServer, 'remoteOutputs'>,
   run: string,
   { remoteData, workdir }: { remoteData: readonly PinnedRemoteData[]; workdir: string },
@@ -21,24 +21,24 @@ export async function remoteDataFiles(
   const entries: SourceEntry[] = [];
   for (const { dataName, namespace, name, workspace } of remoteData) {
     if (workspace === undefined)
-      throw new Refused({
+      throw new OperationRefused({
         reason: 'OutputsNotShared',
         message: `remoteData ${dataName}: workspace ${namespace}/${name} does not exist or does not share its outputs with this workspace; check its spec.outputsSharing`,
       });
     const outputs = await server.remoteOutputs(run, dataName);
     if (outputs === undefined)
-      throw new Refused({
+      throw new OperationRefused({
         reason: 'NoOutputs',
         message: `remoteData ${dataName}: workspace ${namespace}/${name} has no state yet; apply it first`,
       });
     const state = `${FOLDER}/${dataName}.json`;
     const before = '{"version":4,"terraform_version":"1.1.0","serial":1,"lineage":"drover","outputs":';
     entries.push(
-      fileOf(
+      createInMemoryFile(
         `${folder}${state}`,
         Buffer.concat([Buffer.from(before), outputs, Buffer.from(',"resources":[]}')]),
       ),
-      fileOf(
+      createInMemoryFile(
         `${folder}drover_remote_data_${dataName}.tf.json`,
         JSON.stringify({
           data: {

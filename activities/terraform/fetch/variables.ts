@@ -2,8 +2,8 @@
 import { MAX_VARIABLES_BYTES } from '../../../api/terraform/bounds.js';
 import type { Variable } from '../../../api/terraform/operation-terms.js';
 import type { VariableSpec } from '../../../api/terraform/schema/common.js';
-import { refuseVariableName } from '../../../api/terraform/variables.js';
-import { Refused } from '../../../components/terraform/runner/refused.js';
+import { validateVariableName } from '../../../api/terraform/variables.js';
+import { OperationRefused } from '../../../components/terraform/runner/refused.js';
 import type { AccountReader } from './account.js';
 
 /**
@@ -13,7 +13,7 @@ import type { AccountReader } from './account.js';
  * @returns a JSON array
  * @throws Refused `InvalidVariable`, `SecretNotFound`, `ConfigMapNotFound`, `Forbidden`, `TooLarge`
  */
-export async function variablesOf(
+export async function resolveRunVariables(
   workspace: readonly VariableSpec[],
   run: readonly VariableSpec[],
   reader: AccountReader,
@@ -21,10 +21,10 @@ export async function variablesOf(
   const chosen = new Map([...workspace, ...run].map((spec) => [nameOf(spec), spec]));
   const variables: Variable[] = [];
   for (const [, spec] of [...chosen].sort(([a], [b]) => (a < b ? -1 : 1)))
-    variables.push(await variableOf(spec, reader));
+    variables.push(await resolveVariable(spec, reader));
   const bytes = Buffer.from(JSON.stringify(variables));
   if (bytes.length > MAX_VARIABLES_BYTES)
-    throw new Refused({
+    throw new OperationRefused({
       reason: 'TooLarge',
       message: `the variables total ${bytes.length} bytes; the limit is ${MAX_VARIABLES_BYTES}`,
     });
@@ -33,15 +33,15 @@ export async function variablesOf(
 
 const nameOf = ({ key, variableType = 'terraform' }: VariableSpec): string => `${variableType} ${key}`;
 
-async function variableOf(spec: VariableSpec, reader: AccountReader): Promise<Variable> {
+async function resolveVariable(spec: VariableSpec, reader: AccountReader): Promise<Variable> {
   const { key, variableType = 'terraform', valueFormat = 'string', sensitive = false } = spec;
-  const refusal = refuseVariableName({ key, variableType });
-  if (refusal !== undefined) throw new Refused(refusal);
-  const { value, isSecret } = await valueOf(spec, reader);
+  const refusal = validateVariableName({ key, variableType });
+  if (refusal !== undefined) throw new OperationRefused(refusal);
+  const { value, isSecret } = await resolveValue(spec, reader);
   return { key, value, variableType, valueFormat, sensitive: sensitive || isSecret };
 }
 
-async function valueOf(
+async function resolveValue(
   { key, value, valueFrom }: VariableSpec,
   reader: AccountReader,
 ): Promise<{ value: string; isSecret: boolean }> {
@@ -53,7 +53,7 @@ async function valueOf(
   const files = await reader.configMap(configMapKeyRef.name, what);
   const found = files.get(configMapKeyRef.key);
   if (found === undefined)
-    throw new Refused({
+    throw new OperationRefused({
       reason: 'ConfigMapNotFound',
       message: `ConfigMap ${configMapKeyRef.name} has no key "${configMapKeyRef.key}", ${what}; it has ${[...files.keys()].join(', ') || 'none'}`,
     });

@@ -2,24 +2,24 @@
 import { createHmac } from 'node:crypto';
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import { secretsOf } from '../../../api/core/redact.js';
+import { createSecretRedactor } from '../../../api/core/redact.js';
 import { cutText } from '../../../api/core/text.js';
 import type { PinnedTarget } from '../../../api/terraform/run-pin.js';
 import { pinnedName } from '../../../api/terraform/run-task.js';
-import { headerFault } from '../../core/header-names.js';
+import { checkHeaderName } from '../../core/header-names.js';
 import { larkCode } from '../../core/lark.js';
-import { post, type Posted } from '../post.js';
+import { postToService, type ServicePostResult } from '../post.js';
 import type { DeliveryAnswer, TfMainActivities } from '../../../workflows/terraform/contract-activities.js';
-import { readAccountSecret, type ReadSecret, type SecretAccess } from '../account-secrets.js';
+import { readAccountSecret, type AccountSecretResult, type SecretAccess } from '../account-secrets.js';
 import type { TaskDeps } from '../tasks/send.js';
-import { eventFacts, webhookBody, type EventFacts } from './event-facts.js';
-import { larkBody } from './lark-card.js';
-import { refuseEvent } from './plausible.js';
+import { buildEventFacts, buildWebhookBody, type EventFacts } from './event-facts.js';
+import { buildLarkBody } from './lark-card.js';
+import { validateNotificationEvent } from './plausible.js';
 
 type Delivery = Parameters<TfMainActivities['tfDeliver']>[0];
-type Hidden = ReturnType<typeof secretsOf>;
+type Redactor = ReturnType<typeof createSecretRedactor>;
 
-type Attempted =
+type AttemptResult =
   | { kind: 'success'; status: number }
   | { kind: 'again' | 'failed'; message: string; status?: number };
 
@@ -27,25 +27,25 @@ const MAX_MESSAGE = 1000;
 /** The receiver wants no more deliveries. */
 const GONE = 410;
 /** Lark error codes that a retry cannot fix: wrong signature, address or keyword. */
-const isFinalCode = (code: number | undefined): boolean =>
+const isPermanentLarkCode = (code: number | undefined): boolean =>
   code !== undefined && code >= 19_000 && code < 19_100;
 
 /** Makes one delivery attempt. Throws if a retry may help. */
-export async function deliver(deps: TaskDeps, delivery: Delivery): Promise<DeliveryAnswer> {
+export async function deliverNotification(deps: TaskDeps, delivery: Delivery): Promise<DeliveryAnswer> {
   const { server } = deps;
   const pin = await server.pin(delivery.run);
   const target = pin.notifications?.find((each) => pinnedName(pin, each) === delivery.target);
   if (target === undefined)
     return { status: 'failed', errorMessage: `the run has no target ${JSON.stringify(delivery.target)}` };
   const apply = await server.apply(delivery.run);
-  const refusal = refuseEvent(delivery, target, apply);
+  const refusal = validateNotificationEvent(delivery, target, apply);
   if (refusal !== undefined) return { status: 'failed', errorMessage: refusal };
-  const facts = eventFacts(delivery, pin, { plan: await server.plan(delivery.run), apply });
-  const attempted = await attempt(deps, target, facts);
-  if (attempted.kind === 'success') return { status: 'success', responseStatusCode: attempted.status };
-  const { message, status } = attempted;
+  const facts = buildEventFacts(delivery, pin, { plan: await server.plan(delivery.run), apply });
+  const result = await attempt(deps, target, facts);
+  if (result.kind === 'success') return { status: 'success', responseStatusCode: result.status };
+  const { message, status } = result;
   const attempts = Math.max(delivery.attempt, Context.current().info.attempt);
-  if (attempted.kind === 'again' && attempts <= target.retryCount)
+  if (result.kind === 'again' && attempts <= target.retryCount)
     throw ApplicationFailure.create({
       message,
       type: 'NotDelivered',
@@ -62,12 +62,12 @@ async function attempt(
   { secrets, outgoing }: TaskDeps,
   target: PinnedTarget,
   facts: EventFacts,
-): Promise<Attempted> {
+): Promise<AttemptResult> {
   const signal = Context.current().cancellationSignal;
-  const hidden = secretsOf();
-  const url = await urlOf(target, secrets, hidden, signal);
+  const redactor = createSecretRedactor();
+  const url = await resolveTargetUrl(target, secrets, redactor, signal);
   if (!(url instanceof URL)) return { kind: 'failed', message: url.message };
-  const key = await secretOf(
+  const key = await readOptionalSecret(
     target,
     'which is used to sign notifications',
     target.secretRef,
@@ -75,24 +75,28 @@ async function attempt(
     signal,
   );
   if (key?.kind === 'refused') return { kind: 'failed', message: `${key.reason}: ${key.message}` };
-  if (key !== undefined) hidden.add(key.text);
+  if (key !== undefined) redactor.add(key.text);
   const now = new Date();
   const isLark = target.notificationType === 'lark_robot';
-  const body = isLark ? larkBody(facts, key?.text, now) : webhookBody(facts, now);
+  const body = isLark ? buildLarkBody(facts, key?.text, now) : buildWebhookBody(facts, now);
   const headers = isLark
     ? new Map<string, string>()
     : webhookHeaders(target, facts, { key: key?.text, body });
   if (!(headers instanceof Map)) return { kind: 'failed', message: headers.message };
   headers.set('content-type', 'application/json; charset=utf-8');
   headers.set('user-agent', 'drover');
-  const answer = await post({ url, headers, body, timeoutMs: target.timeoutSeconds * 1000 }, outgoing, {
-    signal,
-    redact: hidden.redact,
-  });
-  return judge(answer, isLark);
+  const answer = await postToService(
+    { url, headers, body, timeoutMs: target.timeoutSeconds * 1000 },
+    outgoing,
+    {
+      signal,
+      redact: redactor.redact,
+    },
+  );
+  return classifyResponse(answer, isLark);
 }
 
-function judge(answer: Posted, isLark: boolean): Attempted {
+function classifyResponse(answer: ServicePostResult, isLark: boolean): AttemptResult {
   switch (answer.kind) {
     case 'refused':
       return { kind: 'failed', message: `${answer.reason}: ${answer.message}` };
@@ -106,8 +110,8 @@ function judge(answer: Posted, isLark: boolean): Attempted {
       // Lark returns HTTP 200 even for errors.
       const code = larkCode(text);
       if (code === 0) return { kind: 'success', status };
-      const told = `${message}; expected code 0, which means that the message was accepted`;
-      return { kind: isFinalCode(code) ? 'failed' : 'again', message: told, status };
+      const detail = `${message}; expected code 0, which means that the message was accepted`;
+      return { kind: isPermanentLarkCode(code) ? 'failed' : 'again', message: detail, status };
     }
   }
 }
@@ -121,7 +125,7 @@ function webhookHeaders(
   const headers = new Map<string, string>();
   for (const [written, value] of Object.entries(customHeaders)) {
     const name = written.toLowerCase();
-    if (headerFault(name) !== undefined || name === 'host')
+    if (checkHeaderName(name) !== undefined || name === 'host')
       return { message: `InvalidHeader: customHeaders may not set ${JSON.stringify(written)}` };
     headers.set(name, value);
   }
@@ -133,14 +137,20 @@ function webhookHeaders(
 }
 
 /** Resolves the target's URL. A bot URL is a credential, so its path and query are redacted. */
-async function urlOf(
+async function resolveTargetUrl(
   target: PinnedTarget,
   secrets: SecretAccess,
-  hidden: Hidden,
+  redactor: Redactor,
   signal: AbortSignal,
 ): Promise<URL | { message: string }> {
   const { endpointUrl, endpointUrlFrom, notificationType } = target;
-  const read = await secretOf(target, 'which endpointUrlFrom references', endpointUrlFrom, secrets, signal);
+  const read = await readOptionalSecret(
+    target,
+    'which endpointUrlFrom references',
+    endpointUrlFrom,
+    secrets,
+    signal,
+  );
   if (read?.kind === 'refused') return { message: `${read.reason}: ${read.message}` };
   const text = (read?.text ?? endpointUrl ?? '').trim();
   const isUrl = /^https?:\/\//.test(text) && URL.canParse(text);
@@ -149,20 +159,21 @@ async function urlOf(
   const url = new URL(text);
   url.hash = '';
   if (read !== undefined || notificationType === 'lark_robot') {
-    hidden.add(text);
-    hidden.add(url.pathname + url.search);
-    for (const part of url.pathname.split('/')) if (part.length >= SECRET_PART) hidden.add(part);
+    redactor.add(text);
+    redactor.add(url.pathname + url.search);
+    for (const part of url.pathname.split('/'))
+      if (part.length >= MIN_SECRET_SEGMENT_LENGTH) redactor.add(part);
   }
   return url;
 }
 
-const SECRET_PART = 8;
+const MIN_SECRET_SEGMENT_LENGTH = 8;
 
-const secretOf = async (
+const readOptionalSecret = async (
   target: PinnedTarget,
   what: string,
   key: PinnedTarget['secretRef'],
   secrets: SecretAccess,
   signal: AbortSignal,
-): Promise<ReadSecret | undefined> =>
+): Promise<AccountSecretResult | undefined> =>
   key === undefined ? undefined : readAccountSecret(secrets, target, { key, what, signal });

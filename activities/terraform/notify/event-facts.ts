@@ -1,8 +1,8 @@
 /** The content of a notification about a run event. IDs are Kubernetes UIDs. */
 import type { RunPin, StoredPlan } from '../../../api/terraform/run-pin.js';
 import type { OperationRecord } from '../../../api/terraform/operation.js';
-import { judgeApplyRecord } from '../../../api/terraform/verdict.js';
-import { descriptionOf } from '../run-text.js';
+import { evaluateApplyRecord } from '../../../api/terraform/verdict.js';
+import { sanitizeRunDescription } from '../run-text.js';
 import type { RunEvent } from '../../../workflows/terraform/contract.js';
 
 export interface EventFacts {
@@ -30,7 +30,7 @@ const STATUS: Record<RunEvent, string> = {
   attention_required: 'running',
 };
 
-export function eventFacts(
+export function buildEventFacts(
   { event, about }: { event: RunEvent; about?: string },
   pin: RunPin,
   { plan, apply }: { plan: StoredPlan | undefined; apply: OperationRecord | undefined },
@@ -46,12 +46,12 @@ export function eventFacts(
 
 function statusOf(event: RunEvent, { type }: RunPin, apply: OperationRecord | undefined): string {
   if (event === 'task_planned' && type === 'plan_and_apply') return 'planned_and_finished';
-  if (event === 'task_failed' && apply && judgeApplyRecord(apply)?.phase === 'apply_unknown')
+  if (event === 'task_failed' && apply && evaluateApplyRecord(apply)?.phase === 'apply_unknown')
     return 'apply_unknown';
   return STATUS[event];
 }
 
-export function webhookBody({ event, status, about, pin, plan }: EventFacts, now: Date): string {
+export function buildWebhookBody({ event, status, about, pin, plan }: EventFacts, now: Date): string {
   return JSON.stringify({
     event,
     timestamp: now.toISOString(),
@@ -61,7 +61,7 @@ export function webhookBody({ event, status, about, pin, plan }: EventFacts, now
       name: pin.runName,
       type: pin.type,
       status,
-      description: descriptionOf(pin),
+      description: sanitizeRunDescription(pin),
       created_by: pin.about?.requester ?? null,
       created_at: pin.about?.createdAt ?? null,
       app_url: null,

@@ -5,7 +5,7 @@
 import { cutText } from '../../../api/core/text.js';
 import { signLark } from '../../core/lark.js';
 import type { RunEvent } from '../../../workflows/terraform/contract.js';
-import { descriptionOf } from '../run-text.js';
+import { sanitizeRunDescription } from '../run-text.js';
 import type { EventFacts } from './event-facts.js';
 
 /** Maximum characters per line. Five lines stay below a bot's 20 KB limit, however they are encoded. */
@@ -28,7 +28,7 @@ const TEMPLATES: Record<RunEvent, 'green' | 'red' | 'orange' | 'blue' | 'grey'> 
 /**
  * Builds the body and signs it for the current time. A signature is valid for one hour, so each attempt signs again.
  */
-export function larkBody(facts: EventFacts, secret: string | undefined, now: Date): string {
+export function buildLarkBody(facts: EventFacts, secret: string | undefined, now: Date): string {
   return JSON.stringify({
     ...(secret !== undefined && signLark(secret, now)),
     msg_type: 'interactive',
@@ -37,7 +37,7 @@ export function larkBody(facts: EventFacts, secret: string | undefined, now: Dat
         title: { tag: 'plain_text', content: `${facts.event}: ${facts.pin.workspaceName}` },
         template: TEMPLATES[facts.event],
       },
-      elements: linesOf(facts).map((line) => ({
+      elements: buildCardLines(facts).map((line) => ({
         tag: 'div',
         text: { tag: 'plain_text', content: cutText(line, MAX_LINE, '…') },
       })),
@@ -45,8 +45,8 @@ export function larkBody(facts: EventFacts, secret: string | undefined, now: Dat
   });
 }
 
-function linesOf({ status, about, pin, plan }: EventFacts): string[] {
-  const description = descriptionOf(pin);
+function buildCardLines({ status, about, pin, plan }: EventFacts): string[] {
+  const description = sanitizeRunDescription(pin);
   return [
     `${pin.namespace}/${pin.runName} (${pin.type}): ${status}`,
     ...(about === undefined ? [] : [about]),

@@ -4,8 +4,8 @@
  */
 import type { OperationRecord } from '../../../api/terraform/operation.js';
 import type { PinnedTarget } from '../../../api/terraform/run-pin.js';
-import { judgeApplyRecord } from '../../../api/terraform/verdict.js';
-import { TROUBLES, type RunEvent } from '../../../workflows/terraform/contract.js';
+import { evaluateApplyRecord } from '../../../api/terraform/verdict.js';
+import { ATTENTION_REASONS, type RunEvent } from '../../../workflows/terraform/contract.js';
 
 const ENDS_WITHOUT_APPLY: readonly RunEvent[] = [
   'task_planned',
@@ -19,15 +19,15 @@ const ENDS_WITHOUT_APPLY: readonly RunEvent[] = [
  *
  * @param apply the stored record of the run's apply
  */
-export function refuseEvent(
+export function validateNotificationEvent(
   { event, about }: { event: RunEvent; about?: string },
   { enabled, events }: PinnedTarget,
   apply: OperationRecord | undefined,
 ): string | undefined {
   if (!enabled || !events.includes(event)) return 'the target is not subscribed to this event';
-  if (about !== undefined && !TROUBLES.some((trouble) => trouble === about))
-    return `an event's detail must be one of ${TROUBLES.join(', ')}`;
-  const isApplied = apply !== undefined && judgeApplyRecord(apply)?.phase === 'applied';
+  if (about !== undefined && !ATTENTION_REASONS.some((problem) => problem === about))
+    return `an event's detail must be one of ${ATTENTION_REASONS.join(', ')}`;
+  const isApplied = apply !== undefined && evaluateApplyRecord(apply)?.phase === 'applied';
   if (event === 'task_applying' && apply === undefined) return 'the run has no apply';
   if (event === 'task_completed' && !isApplied) return 'the run was not applied';
   return isApplied && ENDS_WITHOUT_APPLY.includes(event) ? 'the run was applied' : undefined;

@@ -3,8 +3,8 @@ import { taskDigest } from '../../../api/terraform/task-digest.js';
 import type { TaskResult } from '../../../workflows/terraform/contract.js';
 import type { TfMainActivities } from '../../../workflows/terraform/contract-activities.js';
 import type { TfPingActivities } from '../../../workflows/terraform/contract-ping.js';
-import { deliver } from '../notify/deliver.js';
-import { askServer } from '../refusals.js';
+import { deliverNotification } from '../notify/deliver.js';
+import { awaitServerResponse } from '../refusals.js';
 import { withHeartbeats } from '../watch.js';
 import { pingTask } from './ping.js';
 import { sendTask, type TaskDeps } from './send.js';
@@ -13,23 +13,25 @@ export const createTaskActivities = (
   deps: TaskDeps,
 ): Pick<TfMainActivities, 'tfSendTask' | 'tfTaskResults' | 'tfCancelTasks' | 'tfDeliver'> &
   TfPingActivities => ({
-  tfSendTask: (task) => asked(sendTask(deps, task)),
-  tfTaskResults: (task) => asked(taskResults(deps, task)),
-  tfCancelTasks: async ({ run, stage }) => (await asked(deps.server.cancel(run, stage))).results,
-  tfDeliver: (delivery) => asked(deliver(deps, delivery)),
+  tfSendTask: (task) => withPermanentRejections(sendTask(deps, task)),
+  tfTaskResults: (task) => withPermanentRejections(waitForTaskResults(deps, task)),
+  tfCancelTasks: async ({ run, stage }) =>
+    (await withPermanentRejections(deps.server.cancel(run, stage))).results,
+  tfDeliver: (delivery) => withPermanentRejections(deliverNotification(deps, delivery)),
   tfPingTask: (task) => pingTask(deps, task),
 });
 
 /** Task rejections that a retry cannot fix: the task does not exist, or the run is not at its stage. */
-const FINAL: ReadonlySet<string> = new Set(['NotStored', 'NoPermit']);
+const PERMANENT_REASONS: ReadonlySet<string> = new Set(['NotStored', 'NoPermit']);
 
-const asked = <T>(work: Promise<T>): Promise<T> => askServer(work, FINAL);
+const withPermanentRejections = <T>(work: Promise<T>): Promise<T> =>
+  awaitServerResponse(work, PERMANENT_REASONS);
 
 /** The longest wait of a single request, so that cancellation is noticed promptly. */
 const MAX_WAIT_S = 10;
 
 /** Returns the task results of a stage. If `seen` is set, waits until the results change or `waitMs` elapses. */
-function taskResults(
+function waitForTaskResults(
   { server }: TaskDeps,
   { run, stage, seen, waitMs = 0 }: Parameters<TfMainActivities['tfTaskResults']>[0],
 ): Promise<TaskResult[]> {

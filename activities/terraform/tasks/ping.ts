@@ -3,15 +3,15 @@
  * request of the caller's choice.
  */
 import { Context } from '@temporalio/activity';
-import { secretsOf } from '../../../api/core/redact.js';
+import { createSecretRedactor } from '../../../api/core/redact.js';
 import { TERRAFORM_KIND_NAMES } from '../../../api/terraform/kind-names.js';
 import type { RunTask } from '../../../api/terraform/schema/run-task.js';
 import type { ObjectRef } from '../../../workflows/core/contract.js';
 import type { PingAnswer } from '../../../workflows/terraform/contract-ping.js';
-import { post } from '../post.js';
-import { headersOf, keyOf, type TaskDeps } from './send.js';
+import { postToService } from '../post.js';
+import { buildTaskHeaders, readTaskSigningKey, type TaskDeps } from './send.js';
 
-const ANSWER_MS = 15_000;
+const PING_TIMEOUT_MS = 15_000;
 
 /**
  * Sends one ping.
@@ -31,15 +31,20 @@ export async function pingTask(
   );
   if (live?.metadata.uid !== uid) return refused('Gone', `RunTask ${namespace}/${name} no longer exists`);
   const { endpointUrl } = live.spec;
-  const key = await keyOf({ ...live.spec, namespace, name }, secrets, signal);
+  const key = await readTaskSigningKey({ ...live.spec, namespace, name }, secrets, signal);
   if (key?.kind === 'refused') return refused(key.reason, key.message);
   const body = pingBody(live.spec.globalEnforcementLevel ?? 'advisory', new Date());
-  const hidden = secretsOf();
-  if (key !== undefined) hidden.add(key.text);
-  const answer = await post(
-    { url: new URL(endpointUrl), headers: headersOf(body, key?.text), body, timeoutMs: ANSWER_MS },
+  const redactor = createSecretRedactor();
+  if (key !== undefined) redactor.add(key.text);
+  const answer = await postToService(
+    {
+      url: new URL(endpointUrl),
+      headers: buildTaskHeaders(body, key?.text),
+      body,
+      timeoutMs: PING_TIMEOUT_MS,
+    },
     outgoing,
-    { signal, redact: hidden.redact },
+    { signal, redact: redactor.redact },
   );
   if (answer.kind === 'answered' && answer.status === 200) return { kind: 'answered' };
   return refused(answer.kind === 'refused' ? answer.reason : 'NotAnswered', answer.message);
@@ -54,14 +59,14 @@ const pingBody = (enforcementLevel: string, now: Date): string =>
     stage: 'test',
     access_token: 'test-token',
     capabilities: { outcomes: true },
-    ...NOTHING,
+    ...NULL_FIELDS,
     is_speculative: false,
     // Some services parse this as a timestamp and reject any other value.
     run_created_at: now.toISOString(),
     task_result_enforcement_level: enforcementLevel,
   });
 
-const NOTHING = Object.fromEntries(
+const NULL_FIELDS = Object.fromEntries(
   [
     ...['configuration_version_download_url', 'configuration_version_id', 'organization_name', 'run_app_url'],
     ...[

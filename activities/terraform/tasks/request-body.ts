@@ -4,17 +4,17 @@
  */
 import { createHmac } from 'node:crypto';
 import type { PinnedRunTask, RunPin, StoredPlan } from '../../../api/terraform/run-pin.js';
-import { descriptionOf } from '../run-text.js';
+import { sanitizeRunDescription } from '../run-text.js';
 import type { TaskCall, TaskRequestFacts, TaskStageName } from '../../../api/terraform/run-task.js';
 
 /** Signs the body exactly as it is sent, because services verify the signature against the raw bytes. */
-export const signTask = (key: string, body: string): string =>
+export const signTaskBody = (key: string, body: string): string =>
   createHmac('sha512', key).update(body).digest('hex');
 
-export const TASK_SIGNATURE = 'x-tfc-task-signature';
+export const TASK_SIGNATURE_HEADER = 'x-tfc-task-signature';
 
 /** Builds the serialized body, so that the same bytes are signed and sent. */
-export function taskBody(
+export function buildTaskRequestBody(
   { pin, task, stage }: { pin: RunPin; task: PinnedRunTask; stage: TaskStageName },
   { result, request }: { result: TaskCall['result']; request: TaskRequestFacts },
   plan: StoredPlan | undefined,
@@ -22,7 +22,7 @@ export function taskBody(
   const { about, engine } = pin;
   // Some services parse this as a timestamp and reject any other value.
   const createdAt = about?.createdAt ?? result.startedAt;
-  const description = descriptionOf(pin) || null;
+  const description = sanitizeRunDescription(pin) || null;
   return JSON.stringify({
     payload_version: 1,
     stage,
@@ -48,7 +48,7 @@ export function taskBody(
     workspace_id: pin.workspace,
     workspace_name: pin.workspaceName,
     workspace_working_directory: pin.workdir,
-    ...planKeys(request, plan),
+    ...planFields(request, plan),
     task_id: pin.run,
     task_type: pin.type,
     task_status: 'running',
@@ -64,7 +64,7 @@ export function taskBody(
 }
 
 /** The fields that are present only after a plan exists. */
-function planKeys(
+function planFields(
   { planJsonUrl, resourceChangesUrl }: TaskRequestFacts,
   stored: StoredPlan | undefined,
 ): Record<string, unknown> {

@@ -1,25 +1,25 @@
 /** Sends the request for a run task (T10.2, T10.3). */
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import { secretsOf } from '../../../api/core/redact.js';
+import { createSecretRedactor } from '../../../api/core/redact.js';
 import type { PinnedRunTask, RunPin } from '../../../api/terraform/run-pin.js';
 import { pinnedName, type TaskSent, type TaskStageName } from '../../../api/terraform/run-task.js';
-import type { Outgoing } from '../../core/http-exchange.js';
-import { post } from '../post.js';
+import type { OutboundDeps } from '../../core/http-exchange.js';
+import { postToService } from '../post.js';
 import type { TaskResult } from '../../../workflows/terraform/contract.js';
-import { readAccountSecret, type ReadSecret, type SecretAccess } from '../account-secrets.js';
-import { signTask, TASK_SIGNATURE, taskBody } from './request-body.js';
+import { readAccountSecret, type AccountSecretResult, type SecretAccess } from '../account-secrets.js';
+import { signTaskBody, TASK_SIGNATURE_HEADER, buildTaskRequestBody } from './request-body.js';
 import type { TaskServer } from './task-server.js';
 
 export interface TaskDeps {
   server: TaskServer;
   secrets: SecretAccess;
-  outgoing: Outgoing;
+  outgoing: OutboundDeps;
 }
 
-const ACKNOWLEDGE_MS = 15_000;
+const ACKNOWLEDGE_TIMEOUT_MS = 15_000;
 /** Delay before each retry, in seconds. All five requests are sent within two minutes. */
-const WAITS_S = [2, 5, 15, 25];
+const RETRY_DELAYS_S = [2, 5, 15, 25];
 
 /** Sends one request, if the server allows it. Throws if a retry may help. */
 export async function sendTask(
@@ -27,34 +27,34 @@ export async function sendTask(
   { run, stage, task: name }: { run: string; stage: TaskStageName; task: string },
 ): Promise<TaskResult> {
   const pin = await server.pin(run);
-  const task = taskOf(pin, name);
+  const task = findPinnedTask(pin, name);
   const signal = Context.current().cancellationSignal;
   // Read the key first, so that an unavailable API server does not use up an attempt.
-  const key = await keyOf(task, secrets, signal);
+  const key = await readTaskSigningKey(task, secrets, signal);
   const [plan, called] = [await server.plan(run), await server.call(run, stage, name)];
   const { request, result } = called;
   if (request === undefined) return result;
-  const tell = (sent: TaskSent): Promise<TaskResult> => server.sent(run, stage, name, sent);
+  const report = (sent: TaskSent): Promise<TaskResult> => server.sent(run, stage, name, sent);
   // Never send without the key: an unsigned request would be rejected, or accepted by a service that should not trust
   // it.
-  if (key?.kind === 'refused') return tell({ kind: 'error', message: `${key.reason}: ${key.message}` });
+  if (key?.kind === 'refused') return report({ kind: 'error', message: `${key.reason}: ${key.message}` });
 
-  const hidden = secretsOf();
-  hidden.add(request.token);
-  if (key !== undefined) hidden.add(key.text);
-  const body = taskBody({ pin, task, stage }, { result, request }, plan);
-  const answer = await post(
+  const redactor = createSecretRedactor();
+  redactor.add(request.token);
+  if (key !== undefined) redactor.add(key.text);
+  const body = buildTaskRequestBody({ pin, task, stage }, { result, request }, plan);
+  const answer = await postToService(
     {
       url: new URL(task.endpointUrl),
-      headers: headersOf(body, key?.text),
+      headers: buildTaskHeaders(body, key?.text),
       body,
-      timeoutMs: ACKNOWLEDGE_MS,
+      timeoutMs: ACKNOWLEDGE_TIMEOUT_MS,
     },
     outgoing,
-    { signal, redact: hidden.redact },
+    { signal, redact: redactor.redact },
   );
-  if (answer.kind === 'answered' && answer.status === 200) return tell({ kind: 'acknowledged' });
-  const after = await tell(
+  if (answer.kind === 'answered' && answer.status === 200) return report({ kind: 'acknowledged' });
+  const after = await report(
     answer.kind === 'refused'
       ? { kind: 'error', message: `${answer.reason}: ${answer.message}` }
       : { kind: 'again', message: answer.message },
@@ -64,11 +64,11 @@ export async function sendTask(
   throw ApplicationFailure.create({
     message: answer.message,
     type: 'NotAcknowledged',
-    nextRetryDelay: `${WAITS_S[request.attempt - 1] ?? 25} s`,
+    nextRetryDelay: `${RETRY_DELAYS_S[request.attempt - 1] ?? 25} s`,
   });
 }
 
-function taskOf(pin: RunPin, name: string): PinnedRunTask {
+function findPinnedTask(pin: RunPin, name: string): PinnedRunTask {
   const task = pin.tasks?.find((each) => pinnedName(pin, each) === name);
   if (task === undefined)
     throw ApplicationFailure.nonRetryable(
@@ -79,11 +79,11 @@ function taskOf(pin: RunPin, name: string): PinnedRunTask {
 }
 
 /** Reads the task's HMAC key. Returns undefined if the task has none. */
-export const keyOf = async (
+export const readTaskSigningKey = async (
   task: Pick<PinnedRunTask, 'hmacKeySecretRef' | 'serviceAccountName' | 'namespace' | 'name'>,
   secrets: SecretAccess,
   signal: AbortSignal,
-): Promise<ReadSecret | undefined> =>
+): Promise<AccountSecretResult | undefined> =>
   task.hmacKeySecretRef === undefined
     ? undefined
     : readAccountSecret(secrets, task, {
@@ -93,9 +93,9 @@ export const keyOf = async (
       });
 
 /** The signature header is omitted if there is no key. */
-export const headersOf = (body: string, key: string | undefined): Map<string, string> =>
+export const buildTaskHeaders = (body: string, key: string | undefined): Map<string, string> =>
   new Map([
     ['content-type', 'application/json'],
     ['user-agent', 'drover'],
-    ...(key === undefined ? [] : [[TASK_SIGNATURE, signTask(key, body)] as [string, string]]),
+    ...(key === undefined ? [] : [[TASK_SIGNATURE_HEADER, signTaskBody(key, body)] as [string, string]]),
   ]);

@@ -32,31 +32,32 @@ export interface TaskServer {
 
 /** @param requests a client whose paths are relative to the server root */
 export function createTaskServer(requests: Pick<ServerRequests, 'json'>): TaskServer {
-  const ofRun = (run: string, path: string): string => `${RUNS_PATH}/${encodeURIComponent(run)}/${path}`;
-  const ofStage = (run: string, stage: TaskStageName, path = ''): string =>
-    ofRun(run, `tasks/${encodeURIComponent(stage)}${path}`);
-  const ofTask = (run: string, stage: TaskStageName, task: string, path: string): string =>
-    ofStage(run, stage, `/${encodeURIComponent(task)}/${path}`);
+  const runPath = (run: string, path: string): string => `${RUNS_PATH}/${encodeURIComponent(run)}/${path}`;
+  const stagePath = (run: string, stage: TaskStageName, path = ''): string =>
+    runPath(run, `tasks/${encodeURIComponent(stage)}${path}`);
+  const taskPath = (run: string, stage: TaskStageName, task: string, path: string): string =>
+    stagePath(run, stage, `/${encodeURIComponent(task)}/${path}`);
   return {
-    pin: (run) => requests.json('GET', ofRun(run, 'pin')),
-    plan: (run) => unless('NotStored', requests.json<StoredPlan>('GET', ofRun(run, 'plan'))),
+    pin: (run) => requests.json('GET', runPath(run, 'pin')),
+    plan: (run) => undefinedOnRejection('NotStored', requests.json<StoredPlan>('GET', runPath(run, 'plan'))),
     async apply(run) {
       const path = `${OPERATIONS_PATH}/${encodeURIComponent(operationId(run, { kind: 'apply' }))}`;
-      return (await unless('UnknownOperation', requests.json<OperationView>('GET', path)))?.record;
+      return (await undefinedOnRejection('UnknownOperation', requests.json<OperationView>('GET', path)))
+        ?.record;
     },
-    call: (run, stage, task) => requests.json('POST', ofTask(run, stage, task, 'call'), {}),
-    sent: (run, stage, task, sent) => requests.json('POST', ofTask(run, stage, task, 'sent'), sent),
+    call: (run, stage, task) => requests.json('POST', taskPath(run, stage, task, 'call'), {}),
+    sent: (run, stage, task, sent) => requests.json('POST', taskPath(run, stage, task, 'sent'), sent),
     results: (run, stage, query) =>
       requests.json(
         'GET',
-        ofStage(run, stage, query === undefined ? '' : `?seen=${query.seen}&wait=${query.wait}`),
+        stagePath(run, stage, query === undefined ? '' : `?seen=${query.seen}&wait=${query.wait}`),
       ),
-    cancel: (run, stage) => requests.json('POST', ofStage(run, stage, '/cancel'), {}),
+    cancel: (run, stage) => requests.json('POST', stagePath(run, stage, '/cancel'), {}),
   };
 }
 
-const unless = <T>(reason: string, asked: Promise<T>): Promise<T | undefined> =>
-  asked.catch((error: unknown) => {
+const undefinedOnRejection = <T>(reason: string, request: Promise<T>): Promise<T | undefined> =>
+  request.catch((error: unknown) => {
     if (error instanceof ServerRefused && error.reason === reason) return undefined;
     throw error;
   });

@@ -1,17 +1,22 @@
 /** Schema of a DRCluster (P1.2). */
 import { z } from 'zod';
 import { conditionsSchema } from '../../core/schema.js';
-import { immutable, MAX_ITEMS, text, texts } from './common.js';
-import { modeStatusSchema } from './maintenance-mode.js';
+import {
+  immutableFieldRule,
+  RAMEN_MAX_ITEMS,
+  optionalStringField,
+  optionalStringListField,
+} from './common.js';
+import { maintenanceModeStatusSchema } from './maintenance-mode.js';
 
-export const clusterSpecSchema = z
+export const drClusterSpecSchema = z
   .object({
     s3ProfileName: z
       .string()
-      .meta(immutable('s3ProfileName'))
+      .meta(immutableFieldRule('s3ProfileName'))
       .describe("The cluster's S3 profile in Ramen's settings, or NoS3. Immutable."),
-    region: z.string().meta(immutable('region')).optional().describe('Ignored. Immutable.'),
-    cidrs: texts("CIDRs of the cluster's nodes, which fencing blocks."),
+    region: z.string().meta(immutableFieldRule('region')).optional().describe('Ignored. Immutable.'),
+    cidrs: optionalStringListField("CIDRs of the cluster's nodes, which fencing blocks."),
     clusterFence: z
       .enum(['Unfenced', 'Fenced', 'ManuallyFenced', 'ManuallyUnfenced'])
       .optional()
@@ -23,20 +28,20 @@ export const clusterSpecSchema = z
 
 const maintenanceMode = z
   .object({
-    storageProvisioner: text('The storage driver.'),
-    targetID: text('ID of the replication that the mode applies to.'),
-    state: modeStatusSchema.shape.state,
-    conditions: modeStatusSchema.shape.conditions,
+    storageProvisioner: optionalStringField('The storage driver.'),
+    targetID: optionalStringField('ID of the replication that the mode applies to.'),
+    state: maintenanceModeStatusSchema.shape.state,
+    conditions: maintenanceModeStatusSchema.shape.conditions,
   })
   .describe('A MaintenanceMode on the cluster.');
 
-export const clusterStatusSchema = z
+export const drClusterStatusSchema = z
   .object({
-    phase: text('Starting, Available, Fencing, Fenced, Unfencing or Unfenced.'),
+    phase: optionalStringField('Starting, Available, Fencing, Fenced, Unfencing or Unfenced.'),
     conditions: conditionsSchema.optional().describe('Validated, Fenced and Clean.'),
     maintenanceModes: z
       .array(maintenanceMode)
-      .max(MAX_ITEMS)
+      .max(RAMEN_MAX_ITEMS)
       .optional()
       .describe('Maintenance modes requested by failovers to this cluster.'),
   })

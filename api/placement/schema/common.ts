@@ -3,14 +3,15 @@ import { z } from 'zod';
 import { cel } from '../../core/schema.js';
 
 /** Limit for lists that Ramen leaves unbounded. */
-export const MAX_ITEMS = 10_000;
+export const RAMEN_MAX_ITEMS = 10_000;
 
-export const text = (meaning: string) => z.string().optional().describe(meaning);
-export const texts = (meaning: string) => z.array(z.string()).max(MAX_ITEMS).optional().describe(meaning);
-export const immutable = (field: string) =>
+export const optionalStringField = (description: string) => z.string().optional().describe(description);
+export const optionalStringListField = (description: string) =>
+  z.array(z.string()).max(RAMEN_MAX_ITEMS).optional().describe(description);
+export const immutableFieldRule = (field: string) =>
   cel({ rule: 'self == oldSelf', message: `${field} is immutable` });
 
-export const selector = (meaning: string) =>
+export const labelSelectorField = (description: string) =>
   z
     .object({
       matchLabels: z.record(z.string(), z.string()).optional().describe('Labels that must all match.'),
@@ -20,7 +21,7 @@ export const selector = (meaning: string) =>
             .object({
               key: z.string().describe('The label key.'),
               operator: z.string().describe('In, NotIn, Exists or DoesNotExist.'),
-              values: texts('Values for In and NotIn.'),
+              values: optionalStringListField('Values for In and NotIn.'),
             })
             .describe('A requirement on one label.'),
         )
@@ -28,18 +29,18 @@ export const selector = (meaning: string) =>
         .optional()
         .describe('Requirements that must all be met.'),
     })
-    .describe(meaning);
+    .describe(description);
 
 /** A reference with all the fields of a Kubernetes ObjectReference. */
-export const reference = (meaning: string) =>
+export const objectReferenceField = (description: string) =>
   z
     .object({
-      apiVersion: text('API version of the object.'),
-      kind: text('Kind of the object.'),
-      name: text('Name of the object.'),
-      namespace: text('Namespace of the object.'),
-      uid: text('Ignored.'),
-      resourceVersion: text('Ignored.'),
-      fieldPath: text('Ignored.'),
+      apiVersion: optionalStringField('API version of the object.'),
+      kind: optionalStringField('Kind of the object.'),
+      name: optionalStringField('Name of the object.'),
+      namespace: optionalStringField('Namespace of the object.'),
+      uid: optionalStringField('Ignored.'),
+      resourceVersion: optionalStringField('Ignored.'),
+      fieldPath: optionalStringField('Ignored.'),
     })
-    .describe(meaning);
+    .describe(description);

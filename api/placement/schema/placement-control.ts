@@ -2,20 +2,30 @@
 import { z } from 'zod';
 import { conditionsSchema, PRESERVE, time } from '../../core/schema.js';
 import { DRPC_PHASES } from '../names.js';
-import { immutable, reference, selector, text, texts } from './common.js';
-import { kubeObjectProtection, lastGroupSync, pvcgroups } from './replication-group.js';
+import {
+  immutableFieldRule,
+  objectReferenceField,
+  labelSelectorField,
+  optionalStringField,
+  optionalStringListField,
+} from './common.js';
+import { kubeObjectProtectionSchema, lastGroupSyncFields, pvcGroupsSchema } from './replication-group.js';
 
-export const controlSpecSchema = z
+export const drpcSpecSchema = z
   .object({
-    placementRef: reference('The Placement of the application, in the same namespace. Immutable.').meta(
-      immutable('placementRef'),
+    placementRef: objectReferenceField(
+      'The Placement of the application, in the same namespace. Immutable.',
+    ).meta(immutableFieldRule('placementRef')),
+    drPolicyRef: objectReferenceField('The DRPolicy that names both clusters. Immutable.').meta(
+      immutableFieldRule('drPolicyRef'),
     ),
-    drPolicyRef: reference('The DRPolicy that names both clusters. Immutable.').meta(
-      immutable('drPolicyRef'),
+    pvcSelector: labelSelectorField('The PersistentVolumeClaims to protect. Immutable.').meta(
+      immutableFieldRule('pvcSelector'),
     ),
-    pvcSelector: selector('The PersistentVolumeClaims to protect. Immutable.').meta(immutable('pvcSelector')),
-    preferredCluster: text('Where the application is deployed first, and where Relocate moves it.'),
-    failoverCluster: text('Where Failover moves the application.'),
+    preferredCluster: optionalStringField(
+      'Where the application is deployed first, and where Relocate moves it.',
+    ),
+    failoverCluster: optionalStringField('Where Failover moves the application.'),
     action: z
       .enum(['Failover', 'Relocate'])
       .optional()
@@ -28,8 +38,10 @@ export const controlSpecSchema = z
       .describe(
         'With Failover: start a test copy while the application keeps running on the primary cluster.',
       ),
-    protectedNamespaces: texts('Namespaces of a discovered application. Only allowed in ramenOpsNamespace.'),
-    kubeObjectProtection: kubeObjectProtection.optional(),
+    protectedNamespaces: optionalStringListField(
+      'Namespaces of a discovered application. Only allowed in ramenOpsNamespace.',
+    ),
+    kubeObjectProtection: kubeObjectProtectionSchema.optional(),
     volSyncSpec: z.looseObject({}).meta(PRESERVE).optional().describe('Ignored: VolSync is not supported.'),
     retainNamespaceSCCAcrossPeers: z.boolean().optional().describe('Ignored.'),
   })
@@ -41,23 +53,23 @@ const resourceMeta = z
     name: z.string().describe('Name of the object.'),
     namespace: z.string().describe('Namespace of the object on the managed cluster.'),
     generation: z.int().describe('Generation of the object.'),
-    resourceVersion: text('Never set.'),
-    protectedpvcs: texts('The protected PersistentVolumeClaims.'),
-    pvcgroups,
+    resourceVersion: optionalStringField('Never set.'),
+    protectedpvcs: optionalStringListField('The protected PersistentVolumeClaims.'),
+    pvcgroups: pvcGroupsSchema,
   })
   .describe('The object that the conditions belong to.');
 
-export const controlStatusSchema = z
+export const drpcStatusSchema = z
   .object({
-    phase: text(`${DRPC_PHASES.join(', ')}.`),
-    progression: text('The step within the phase; Completed when idle.'),
+    phase: optionalStringField(`${DRPC_PHASES.join(', ')}.`),
+    progression: optionalStringField('The step within the phase; Completed when idle.'),
     observedGeneration: z.int().optional().describe('The latest generation that was accepted or rejected.'),
     actionStartTime: time('When the last action started.'),
-    actionDuration: text('Duration of the last action, set when it finishes.'),
+    actionDuration: optionalStringField('Duration of the last action, set when it finishes.'),
     preferredDecision: z
       .object({
-        clusterName: text('Name of the cluster.'),
-        clusterNamespace: text('Namespace of the cluster on the hub.'),
+        clusterName: optionalStringField('Name of the cluster.'),
+        clusterNamespace: optionalStringField('Namespace of the cluster on the hub.'),
       })
       .optional()
       .describe('Where the application was first deployed. It is not updated when the application moves.'),
@@ -69,7 +81,7 @@ export const controlStatusSchema = z
       .optional()
       .describe('Status of the VolumeReplicationGroup on the primary cluster.'),
     lastUpdateTime: time('When the workflow last reported.'),
-    ...lastGroupSync,
+    ...lastGroupSyncFields,
     lastKubeObjectProtectionTime: time('When Kubernetes objects were last captured.'),
   })
   .describe('Where the application runs, and how well it is protected.');

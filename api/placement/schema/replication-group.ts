@@ -1,50 +1,58 @@
 /** Schema of a VolumeReplicationGroup (P1.1), including the fields that it shares with a DRPlacementControl. */
 import { z } from 'zod';
 import { conditionsSchema, PRESERVE, time } from '../../core/schema.js';
-import { MAX_ITEMS, selector, text, texts } from './common.js';
-import { modes } from './maintenance-mode.js';
-import { peerClasses } from './policy.js';
+import {
+  RAMEN_MAX_ITEMS,
+  labelSelectorField,
+  optionalStringField,
+  optionalStringListField,
+} from './common.js';
+import { maintenanceModesField } from './maintenance-mode.js';
+import { peerClassesField } from './policy.js';
 
-const flag = (meaning: string) => z.boolean().optional().describe(meaning);
-const ofVolSync = (meaning: string) =>
+const flag = (description: string) => z.boolean().optional().describe(description);
+const volSyncListField = (description: string) =>
   z
     .array(z.looseObject({}).meta(PRESERVE).describe('A VolSync-specific entry.'))
-    .max(MAX_ITEMS)
+    .max(RAMEN_MAX_ITEMS)
     .optional()
-    .describe(`${meaning} Ignored: VolSync is not supported.`);
+    .describe(`${description} Ignored: VolSync is not supported.`);
 
-export const kubeObjectProtection = z
+export const kubeObjectProtectionSchema = z
   .object({
-    captureInterval: text('Interval between captures, such as 5m.'),
+    captureInterval: optionalStringField('Interval between captures, such as 5m.'),
     recipeRef: z
-      .object({ name: text('Name of the Recipe.'), namespace: text('Namespace of the Recipe.') })
+      .object({
+        name: optionalStringField('Name of the Recipe.'),
+        namespace: optionalStringField('Namespace of the Recipe.'),
+      })
       .optional()
       .describe('The Recipe that defines the order of capture and recovery. It must exist on both clusters.'),
     recipeParameters: z
-      .record(z.string(), z.array(z.string()).max(MAX_ITEMS))
+      .record(z.string(), z.array(z.string()).max(RAMEN_MAX_ITEMS))
       .optional()
       .describe('Parameters of the Recipe.'),
-    kubeObjectSelector: selector('The objects to protect.').optional(),
+    kubeObjectSelector: labelSelectorField('The objects to protect.').optional(),
   })
   .describe('How Kubernetes objects are protected. Passed to the managed clusters unchanged.');
 
-export const pvcgroups = z
+export const pvcGroupsSchema = z
   .array(
     z
-      .object({ grouped: texts('PersistentVolumeClaims that are synced together.') })
+      .object({ grouped: optionalStringListField('PersistentVolumeClaims that are synced together.') })
       .describe('A consistency group.'),
   )
-  .max(MAX_ITEMS)
+  .max(RAMEN_MAX_ITEMS)
   .optional()
   .describe('The consistency groups.');
 
-export const lastGroupSync = {
+export const lastGroupSyncFields = {
   lastGroupSyncTime: time('The peer has all data that was written before this time.'),
-  lastGroupSyncDuration: text('How long the last sync took.'),
+  lastGroupSyncDuration: optionalStringField('How long the last sync took.'),
   lastGroupSyncBytes: z.int().optional().describe('Bytes transferred by the last sync.'),
 };
 
-const shared = peerClasses('Metro: storage that both clusters share.');
+const shared = peerClassesField('Metro: storage that both clusters share.');
 
 const replicated = shared
   .unwrap()
@@ -53,26 +61,26 @@ const replicated = shared
       .string()
       .regex(/^\d+[mhd]$/, 'must be a number followed by m, h or d')
       .describe('Interval between syncs.'),
-    replicationClassSelector: selector('Selects VolumeReplicationClasses.').optional(),
-    volumeSnapshotClassSelector: selector('Selects VolumeSnapshotClasses.').optional(),
-    volumeGroupSnapshotClassSelector: selector('Selects VolumeGroupSnapshotClasses.').optional(),
+    replicationClassSelector: labelSelectorField('Selects VolumeReplicationClasses.').optional(),
+    volumeSnapshotClassSelector: labelSelectorField('Selects VolumeSnapshotClasses.').optional(),
+    volumeGroupSnapshotClassSelector: labelSelectorField('Selects VolumeGroupSnapshotClasses.').optional(),
   })
   .describe('Regional: storage that is replicated on the schedule of the DRPolicy.');
 
-export const groupSpecSchema = z
+export const vrgSpecSchema = z
   .object({
-    pvcSelector: selector('The PersistentVolumeClaims to protect.'),
+    pvcSelector: labelSelectorField('The PersistentVolumeClaims to protect.'),
     replicationState: z
       .string()
       .describe('primary: this cluster accepts writes. secondary: it receives replicated data.'),
-    s3Profiles: z.array(z.string()).max(MAX_ITEMS).describe('The S3 profiles of both clusters.'),
+    s3Profiles: z.array(z.string()).max(RAMEN_MAX_ITEMS).describe('The S3 profiles of both clusters.'),
     async: replicated.optional(),
     sync: shared,
     volSync: z
       .object({
         disabled: flag('Drover always sets this to true.'),
-        rdSpec: ofVolSync('Destinations.'),
-        rsSpec: ofVolSync('Sources.'),
+        rdSpec: volSyncListField('Destinations.'),
+        rsSpec: volSyncListField('Sources.'),
       })
       .optional()
       .describe('Replication by VolSync.'),
@@ -83,31 +91,34 @@ export const groupSpecSchema = z
       .optional()
       .describe('The reason for the state change. With Failover, a secondary discards its data and resyncs.'),
     dryRun: flag('This primary is a test copy.'),
-    kubeObjectProtection: kubeObjectProtection.optional(),
-    protectedNamespaces: texts('Namespaces of a discovered application.'),
+    kubeObjectProtection: kubeObjectProtectionSchema.optional(),
+    protectedNamespaces: optionalStringListField('Namespaces of a discovered application.'),
   })
   .describe("The desired state of an application's volumes on one cluster.");
 
-const identifier = (meaning: string) =>
+const identifier = (description: string) =>
   z
-    .object({ id: text('The ID.'), modes: modes('The required MaintenanceModes.') })
+    .object({
+      id: optionalStringField('The ID.'),
+      modes: maintenanceModesField('The required MaintenanceModes.'),
+    })
     .optional()
-    .describe(meaning);
+    .describe(description);
 
 const protectedPvc = z
   .looseObject({
-    name: text('Name of the PersistentVolumeClaim.'),
-    namespace: text('Namespace of the PersistentVolumeClaim.'),
+    name: optionalStringField('Name of the PersistentVolumeClaim.'),
+    namespace: optionalStringField('Namespace of the PersistentVolumeClaim.'),
     protectedByVolSync: flag('If true, Drover does not manage the application.'),
-    storageClassName: text('Name of the StorageClass.'),
-    csiProvisioner: text('The storage driver.'),
+    storageClassName: optionalStringField('Name of the StorageClass.'),
+    csiProvisioner: optionalStringField('The storage driver.'),
     storageID: identifier('The storage system that holds the volume.'),
     replicationID: identifier('The replication that copies the volume.'),
     conditions: conditionsSchema
       .optional()
       .describe('The conditions of the group, evaluated for this claim.'),
     lastSyncTime: time('When the volume was last synced.'),
-    lastSyncDuration: text('How long the last sync took.'),
+    lastSyncDuration: optionalStringField('How long the last sync took.'),
     lastSyncBytes: z.int().optional().describe('Bytes transferred by the last sync.'),
   })
   .meta(PRESERVE)
@@ -121,9 +132,9 @@ const capture = z
   })
   .describe('The latest complete capture.');
 
-export const groupStatusSchema = z
+export const vrgStatusSchema = z
   .object({
-    state: text('Primary, Secondary or Unknown.'),
+    state: optionalStringField('Primary, Secondary or Unknown.'),
     observedGeneration: z
       .int()
       .optional()
@@ -135,11 +146,11 @@ export const groupStatusSchema = z
       .describe('Steps wait for DataReady, DataProtected, ClusterDataReady and ClusterDataProtected.'),
     protectedPVCs: z
       .array(protectedPvc)
-      .max(MAX_ITEMS)
+      .max(RAMEN_MAX_ITEMS)
       .optional()
       .describe('The protected PersistentVolumeClaims.'),
-    pvcgroups,
-    rdInfo: ofVolSync('Endpoints of the replication destinations.'),
+    pvcgroups: pvcGroupsSchema,
+    rdInfo: volSyncListField('Endpoints of the replication destinations.'),
     prepareForFinalSyncComplete: flag('The workload can be removed.'),
     finalSyncComplete: flag('The final sync has completed.'),
     kubeObjectProtection: z
@@ -149,6 +160,6 @@ export const groupStatusSchema = z
     lastUpdateTime: time(
       'When the status was written. If the S3 stores hold two copies, the newer one is used.',
     ),
-    ...lastGroupSync,
+    ...lastGroupSyncFields,
   })
   .describe('The state reported by the managed cluster.');

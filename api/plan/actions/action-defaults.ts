@@ -35,7 +35,7 @@ export function multiplierOf(policy: RetryPolicy | undefined): number {
  * bcs-drplan-controller stored that default on every action, so it does not express the author's intent. `rerunJob`
  * records which case applies. API errors are retried either way.
  */
-export function retryOf(action: Pick<Action, 'retryPolicy'>, type: ActionType): Retry {
+export function resolveRetryPolicy(action: Pick<Action, 'retryPolicy'>, type: ActionType): Retry {
   const policy = action.retryPolicy;
   const retry: Retry = {
     limit: policy?.limit ?? DEFAULT_RETRY.limit,
@@ -86,7 +86,7 @@ export const CLUSTER_EXECUTION_MODES: readonly string[] = ['Global', 'PerCluster
  * (Subscription, as in bcs-drplan-controller). Hooks in one cluster neither wait for hooks in another cluster nor stop
  * when those fail.
  */
-export function perClusterOf(action: Action): PerCluster | undefined {
+export function resolvePerClusterOptions(action: Action): PerCluster | undefined {
   const { clusterExecutionMode: mode, type, waitReady, maxConcurrentClusters: limit } = action;
   if (mode !== 'PerCluster' || findDescriptor(type)?.perCluster !== true || waitReady !== true)
     return undefined;

@@ -30,7 +30,7 @@ export interface ActionInScope {
 }
 
 /** Returns the action to run (the custom rollback, if one undoes it) and the values for its placeholders. */
-export function actionInScope(view: ActionView, body: ActionBody): ActionInScope {
+export function resolveActionScope(view: ActionView, body: ActionBody): ActionInScope {
   const { run, direction, outputs } = view;
   const rollback = direction === 'undo' ? rollbackOf(body.action) : undefined;
   const inverse = direction === 'undo' && rollback === undefined;
@@ -62,7 +62,7 @@ const isModeGiven = ({ run }: ActionView): boolean =>
   (run.target === undefined ? run.mode : run.target.mode) !== undefined;
 
 /** Evaluates an action's `when`. Returns the outcome if that ends the action, or undefined if the action should run. */
-export function judgeWhen(
+export function evaluateActionWhen(
   expression: string,
   { run, outputs, phases }: ActionView,
   scope: RenderScope,

@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { findPending, outcomeOf, readAnswer, refuseAnswer } from './approval-answers.js';
+import {
+  findPendingApproval,
+  approvalOutcomeOf,
+  parseApprovalAnnotation,
+  validateApprovalAnswer,
+} from './approval-answers.js';
 import type { ApprovalState } from './approval-answers.js';
 import type { StageStatus } from '../types.js';
 
@@ -21,38 +26,46 @@ const answered = (user: string, decision: 'Approve' | 'Reject' = 'Approve') => (
 
 describe('an approval answer', () => {
   it('is accepted only from a listed user or group', () => {
-    expect(refuseAnswer(state(), approve('alice'), 'carol')).toBeUndefined();
-    expect(refuseAnswer(state(), approve('dave', ['ops']), 'carol')).toBeUndefined();
-    expect(refuseAnswer(state(), approve('dave', ['dev']), 'carol')).toBe(
+    expect(validateApprovalAnswer(state(), approve('alice'), 'carol')).toBeUndefined();
+    expect(validateApprovalAnswer(state(), approve('dave', ['ops']), 'carol')).toBeUndefined();
+    expect(validateApprovalAnswer(state(), approve('dave', ['dev']), 'carol')).toBe(
       'dave is not among the approvers (alice, bob, group ops)',
     );
-    expect(refuseAnswer(state({ approvers: {} }), approve(''), 'carol')).toContain('not among');
+    expect(validateApprovalAnswer(state({ approvers: {} }), approve(''), 'carol')).toContain('not among');
   });
 
   it("cannot approve the user's own execution unless that is allowed, but can always reject it", () => {
-    expect(refuseAnswer(state(), approve('alice'), 'alice')).toContain('cannot approve it');
-    expect(refuseAnswer(state(), { ...approve('alice'), decision: 'Reject' }, 'alice')).toBeUndefined();
-    expect(refuseAnswer(state({ excludeRequester: false }), approve('alice'), 'alice')).toBeUndefined();
-    expect(refuseAnswer(state(), approve('alice'), undefined)).toContain(
+    expect(validateApprovalAnswer(state(), approve('alice'), 'alice')).toContain('cannot approve it');
+    expect(
+      validateApprovalAnswer(state(), { ...approve('alice'), decision: 'Reject' }, 'alice'),
+    ).toBeUndefined();
+    expect(
+      validateApprovalAnswer(state({ excludeRequester: false }), approve('alice'), 'alice'),
+    ).toBeUndefined();
+    expect(validateApprovalAnswer(state(), approve('alice'), undefined)).toContain(
       'the requester of this execution is unknown',
     );
   });
 
   it('is accepted only once per user', () => {
     const answers = [answered('alice')];
-    expect(refuseAnswer(state({ answers }), approve('alice'), 'carol')).toBe('alice has already answered');
+    expect(validateApprovalAnswer(state({ answers }), approve('alice'), 'carol')).toBe(
+      'alice has already answered',
+    );
   });
 
   it('is accepted from any user if the installation does not verify identities', () => {
-    expect(refuseAnswer(state(), approve('somebody', [], false), undefined)).toBeUndefined();
+    expect(validateApprovalAnswer(state(), approve('somebody', [], false), undefined)).toBeUndefined();
   });
 });
 
 it('approval needs the quorum, and rejection needs one answer', () => {
-  expect(outcomeOf(state())).toBeUndefined();
-  expect(outcomeOf(state({ answers: [answered('alice')] }))).toBeUndefined();
-  expect(outcomeOf(state({ answers: [answered('alice'), answered('bob')] }))).toBe('Approved');
-  expect(outcomeOf(state({ answers: [answered('alice'), answered('bob', 'Reject')] }))).toBe('Rejected');
+  expect(approvalOutcomeOf(state())).toBeUndefined();
+  expect(approvalOutcomeOf(state({ answers: [answered('alice')] }))).toBeUndefined();
+  expect(approvalOutcomeOf(state({ answers: [answered('alice'), answered('bob')] }))).toBe('Approved');
+  expect(approvalOutcomeOf(state({ answers: [answered('alice'), answered('bob', 'Reject')] }))).toBe(
+    'Rejected',
+  );
 });
 
 it.each([
@@ -64,10 +77,10 @@ it.each([
   ['true story', { comment: 'story' }],
   ['0/1/2x', { comment: '0/1/2x' }],
 ])('parses %j', (text, expected) => {
-  expect(readAnswer(text)).toEqual(expected);
+  expect(parseApprovalAnnotation(text)).toEqual(expected);
 });
 
-describe('findPending', () => {
+describe('findPendingApproval', () => {
   const stage = (...phases: string[]): StageStatus => ({
     name: 's',
     phase: 'Running',
@@ -86,15 +99,19 @@ describe('findPending', () => {
   });
 
   it('selects the only pending approval, or the one at the given position', () => {
-    expect(findPending([stage('Succeeded', 'Running', 'Pending')], undefined)).toMatchObject({ at: '0/0/1' });
-    expect(findPending([stage('Running', 'Running')], '0/0/1')).toMatchObject({ action: { name: 'a1' } });
-    expect(findPending([stage('Running', 'Running')], undefined)).toEqual({
+    expect(findPendingApproval([stage('Succeeded', 'Running', 'Pending')], undefined)).toMatchObject({
+      at: '0/0/1',
+    });
+    expect(findPendingApproval([stage('Running', 'Running')], '0/0/1')).toMatchObject({
+      action: { name: 'a1' },
+    });
+    expect(findPendingApproval([stage('Running', 'Running')], undefined)).toEqual({
       problem:
         'several actions are waiting for approval: 0/0/0 (a0), 0/0/1 (a1); specify one of these positions',
     });
-    expect(findPending([stage('Running', 'Pending')], '0/0/1')).toEqual({
+    expect(findPendingApproval([stage('Running', 'Pending')], '0/0/1')).toEqual({
       problem: 'the action at 0/0/1 is not waiting for approval; pending: 0/0/0 (a0)',
     });
-    expect(findPending([stage('Succeeded')], undefined)).toHaveProperty('problem');
+    expect(findPendingApproval([stage('Succeeded')], undefined)).toHaveProperty('problem');
   });
 });

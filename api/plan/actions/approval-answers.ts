@@ -31,7 +31,7 @@ export interface ApprovalAnswer {
 export const MAX_COMMENT = 500;
 
 /** Returns the reason why an answer is not accepted, or undefined if it is. */
-export function refuseAnswer(
+export function validateApprovalAnswer(
   state: ApprovalState,
   answer: Pick<ApprovalAnswer, 'decision' | 'user' | 'groups' | 'verified'>,
   requester: string | undefined,
@@ -55,7 +55,7 @@ export function refuseAnswer(
 }
 
 /** The outcome of the answers so far, or undefined while the approval is pending. One rejection is final. */
-export function outcomeOf(state: ApprovalState): 'Approved' | 'Rejected' | undefined {
+export function approvalOutcomeOf(state: ApprovalState): 'Approved' | 'Rejected' | undefined {
   if (state.answers.some(({ decision }) => decision === 'Reject')) return 'Rejected';
   return state.answers.length >= state.quorum ? 'Approved' : undefined;
 }
@@ -84,29 +84,29 @@ export function pendingApprovals(stages: readonly StageStatus[]): PendingApprova
  * Parses the value of the `approve` or `reject` annotation: `POSITION comment`. The position is optional if only one
  * approval is pending; the value can then be `true`, empty or just a comment.
  */
-export function readAnswer(text: string): { at?: string; comment?: string } {
+export function parseApprovalAnnotation(text: string): { at?: string; comment?: string } {
   const match = /^(?:(\d+\/\d+\/\d+)(?:\s+|$)|true(?:\s+|$))?([^]*)$/.exec(text.trim());
   const comment = (match?.[2] ?? '').trim().slice(0, MAX_COMMENT);
   return { ...(match?.[1] !== undefined && { at: match[1] }), ...(comment !== '' && { comment }) };
 }
 
 /** Finds the pending approval that an answer refers to, or explains why there is none. */
-export function findPending(
+export function findPendingApproval(
   stages: readonly StageStatus[],
   at: string | undefined,
 ): PendingApproval | { problem: string } {
   const pending = pendingApprovals(stages);
-  const shown = pending.map((one) => `${one.at} (${one.action.name})`).join(', ');
+  const listed = pending.map((one) => `${one.at} (${one.action.name})`).join(', ');
   if (pending.length === 0) return { problem: 'no action of this execution is waiting for approval' };
   if (at === undefined) {
     const [only, ...others] = pending;
     return only !== undefined && others.length === 0
       ? only
-      : { problem: `several actions are waiting for approval: ${shown}; specify one of these positions` };
+      : { problem: `several actions are waiting for approval: ${listed}; specify one of these positions` };
   }
   return (
     pending.find((one) => one.at === at) ?? {
-      problem: `the action at ${at} is not waiting for approval; pending: ${shown}`,
+      problem: `the action at ${at} is not waiting for approval; pending: ${listed}`,
     }
   );
 }

@@ -4,8 +4,8 @@ import { parseDuration } from '../../core/duration.js';
 import type { Problem } from '../../core/problem.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { renderString } from '../template/render.js';
-import { error, show, warning } from '../../core/fields.js';
-import { trySample } from '../validate/sample.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { tryRenderSample } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
 
 /** 30 days, the same limit as for an action's timeout. */
@@ -81,14 +81,14 @@ export const approval = {
   check: checkApproval,
   changesNothing: () => true,
   step: () => ({ kind: 'approval' }),
-  summary: summaryOf,
+  summary: summarizeApprovers,
 } as const satisfies ActionDescriptor<ApprovalAction>;
 
 /** Validates an Approval action, including that there are enough approvers to reach the quorum. */
 function checkApproval(block: ApprovalAction, step: StepFields, path: string): Problem[] {
   const { message, approvers, quorum = 1, timeout, defaultOutcome } = block;
   const { users = [], groups = [] } = approvers;
-  const sample = trySample(`${path}.message`, [message], (scope) => renderString(message, scope));
+  const sample = tryRenderSample(`${path}.message`, [message], (scope) => renderString(message, scope));
   const problems = 'problems' in sample ? [...sample.problems] : [];
   if (users.length + groups.length === 0) {
     problems.push(error(`${path}.approvers`, 'InvalidField', 'is empty; specify at least one user or group'));
@@ -101,7 +101,7 @@ function checkApproval(block: ApprovalAction, step: StepFields, path: string): P
   }
   const ms = timeout === undefined ? undefined : parseDuration(timeout);
   if (timeout !== undefined && (ms === undefined || ms <= 0 || ms > MAX_WAIT_MS)) {
-    const text = `is ${show(timeout)}; must be a duration above 0 and at most 720h, such as 30m or 24h`;
+    const text = `is ${formatFieldValue(timeout)}; must be a duration above 0 and at most 720h, such as 30m or 24h`;
     problems.push(error(`${path}.timeout`, 'InvalidField', text));
   }
   if (defaultOutcome !== undefined && timeout === undefined) {
@@ -119,7 +119,7 @@ function checkApproval(block: ApprovalAction, step: StepFields, path: string): P
   return problems;
 }
 
-function summaryOf({ approvers, quorum = 1 }: ApprovalAction): string {
+function summarizeApprovers({ approvers, quorum = 1 }: ApprovalAction): string {
   const { users = [], groups = [] } = approvers;
   return `${quorum} of ${[...users, ...groups.map((group) => `group ${group}`)].join(', ')}`;
 }

@@ -10,7 +10,7 @@ import type {
 } from '../types.js';
 
 /** A rendered spec, or the reason why the action's form is invalid. */
-export type Body =
+export type ClusternetSpecResult =
   | { ok: true; spec: Record<string, unknown> }
   | { ok: false; reason: string; message: string };
 
@@ -18,36 +18,39 @@ const LOCALIZATION_FIELDS = ['overridePolicy', 'priority', 'feed', 'overrides'] 
 const SUBSCRIPTION_FIELDS = ['feeds', 'subscribers', 'schedulingStrategy'] as const;
 
 /** Renders a Localization's spec. Each override value is rendered as structured YAML, not as text. */
-export function localizationSpec(block: LocalizationAction, scope: RenderScope): Body {
-  return overrideSpec(choose(block, LOCALIZATION_FIELDS), scope);
+export function renderLocalizationSpec(block: LocalizationAction, scope: RenderScope): ClusternetSpecResult {
+  return renderOverrideSpec(selectSpecForm(block, LOCALIZATION_FIELDS), scope);
 }
 
 /** Renders a Globalization's spec, which has only the nested form. */
-export function globalizationSpec(block: GlobalizationAction, scope: RenderScope): Body {
-  return overrideSpec(choose(block, []), scope);
+export function renderGlobalizationSpec(
+  block: GlobalizationAction,
+  scope: RenderScope,
+): ClusternetSpecResult {
+  return renderOverrideSpec(selectSpecForm(block, []), scope);
 }
 
 /** Renders a HelmChart's spec, which has only the nested form. */
-export function helmChartSpec(block: HelmChartAction, scope: RenderScope): Body {
-  const written = choose(block, []);
-  return written.ok
-    ? { ok: true, spec: renderValue(written.spec, scope) as Record<string, unknown> }
-    : written;
+export function renderHelmChartSpec(block: HelmChartAction, scope: RenderScope): ClusternetSpecResult {
+  const unrendered = selectSpecForm(block, []);
+  return unrendered.ok
+    ? { ok: true, spec: renderValue(unrendered.spec, scope) as Record<string, unknown> }
+    : unrendered;
 }
 
-function overrideSpec(written: Body, scope: RenderScope): Body {
-  if (!written.ok) return written;
-  const { overrides, ...rest } = written.spec;
+function renderOverrideSpec(unrendered: ClusternetSpecResult, scope: RenderScope): ClusternetSpecResult {
+  if (!unrendered.ok) return unrendered;
+  const { overrides, ...rest } = unrendered.spec;
   const spec = renderValue(rest, scope) as Record<string, unknown>;
   if (overrides === undefined) return { ok: true, spec };
   return { ok: true, spec: { ...spec, overrides: renderOverrides(overrides, scope) } };
 }
 
-export function subscriptionSpec(block: SubscriptionAction, scope: RenderScope): Body {
-  const written = choose(block, SUBSCRIPTION_FIELDS);
-  return written.ok
-    ? { ok: true, spec: renderValue(written.spec, scope) as Record<string, unknown> }
-    : written;
+export function renderSubscriptionSpec(block: SubscriptionAction, scope: RenderScope): ClusternetSpecResult {
+  const unrendered = selectSpecForm(block, SUBSCRIPTION_FIELDS);
+  return unrendered.ok
+    ? { ok: true, spec: renderValue(unrendered.spec, scope) as Record<string, unknown> }
+    : unrendered;
 }
 
 function renderOverrides(overrides: unknown, scope: RenderScope): unknown {
@@ -60,7 +63,7 @@ function renderOverrides(overrides: unknown, scope: RenderScope): unknown {
   });
 }
 
-function choose(block: Record<string, unknown>, fields: readonly string[]): Body {
+function selectSpecForm(block: Record<string, unknown>, fields: readonly string[]): ClusternetSpecResult {
   const flat = fields.filter((field) => block[field] !== undefined);
   if (block.spec === undefined || block.spec === null) {
     return { ok: true, spec: Object.fromEntries(flat.map((field) => [field, block[field]])) };

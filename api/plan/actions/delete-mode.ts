@@ -2,7 +2,7 @@
  * Derives the Delete mode behavior of a workflow that does not define its own deletion (S1.20). This happens when the
  * snapshot is taken, so that status, retries and a revert all follow what actually ran.
  */
-import { blockOf, operationOf, perClusterOf } from './action-defaults.js';
+import { blockOf, operationOf, resolvePerClusterOptions } from './action-defaults.js';
 import { findDescriptor } from './table.js';
 import { hookOf, topologicalOrder } from '../order/hooks.js';
 import { findPlaceholders } from '../template/placeholders.js';
@@ -21,7 +21,7 @@ export interface DeletingWorkflow {
  * operation Delete.
  */
 export const definesDelete = (spec: Pick<DRWorkflowSpec, 'actions'>): boolean =>
-  spec.actions.some((action) => derivable(action) !== undefined && mayDelete(action));
+  spec.actions.some((action) => findDerivableBlock(action) !== undefined && mayDelete(action));
 
 /**
  * Derives the deletion for a workflow that does not define one. The order is: approvals, pre-delete hooks, the
@@ -46,13 +46,13 @@ export function deriveDeletion(spec: DRWorkflowSpec): DeletingWorkflow | undefin
   for (const action of ordered) {
     const hook = hookOf(action);
     if (hook?.mode === 'Delete' || hook?.mode === 'Rollback') {
-      hooks.push(alone(action));
+      hooks.push(withoutDependencies(action));
     } else if (findDescriptor(action.type)?.deletion === 'first') {
-      first.push(alone({ ...action, hookType: undefined }));
+      first.push(withoutDependencies({ ...action, hookType: undefined }));
     } else {
-      const deletion = deletionOf(action, names);
-      if (deletion === undefined && !isKept(action)) skipped.push(action.name);
-      deletions.unshift(deletion ?? alone(action));
+      const deletion = buildDeleteAction(action, names);
+      if (deletion === undefined && !runsUnchanged(action)) skipped.push(action.name);
+      deletions.unshift(deletion ?? withoutDependencies(action));
     }
   }
   // A hook's type determines when it runs, regardless of its position in the list.
@@ -60,17 +60,17 @@ export function deriveDeletion(spec: DRWorkflowSpec): DeletingWorkflow | undefin
 }
 
 /** Drops `dependsOn`, because derived actions run in list order. */
-function alone({ dependsOn: _, ...action }: Action): Action {
+function withoutDependencies({ dependsOn: _, ...action }: Action): Action {
   return action;
 }
 
-const isKept = (action: Action): boolean =>
+const runsUnchanged = (action: Action): boolean =>
   findDescriptor(action.type)?.deletion === 'kept' ||
   operationOf(action) === 'Delete' ||
   (action.when !== undefined && readsMode(action.when));
 
-function deletionOf(action: Action, names: Set<string>): Action | undefined {
-  const found = derivable(action);
+function buildDeleteAction(action: Action, names: Set<string>): Action | undefined {
+  const found = findDerivableBlock(action);
   if (found === undefined || found.block.operation === 'Patch') return undefined;
   const { field, block } = found;
   const { type, timeout, totalTimeout, retryPolicy, interruptible, target, site, waitReady } = action;
@@ -93,7 +93,11 @@ function deletionOf(action: Action, names: Set<string>): Action | undefined {
     ...(target !== undefined && { target }),
     ...(site !== undefined && { site }),
     // Objects that were written per cluster are also found and deleted per cluster.
-    ...(perClusterOf(action) !== undefined && { waitReady, clusterExecutionMode, maxConcurrentClusters }),
+    ...(resolvePerClusterOptions(action) !== undefined && {
+      waitReady,
+      clusterExecutionMode,
+      maxConcurrentClusters,
+    }),
   };
 }
 
@@ -110,7 +114,7 @@ interface Block {
 }
 
 /** Returns the action's block and its field name if a deletion can be derived from the action. */
-function derivable(action: Action): { field: string; block: Block } | undefined {
+function findDerivableBlock(action: Action): { field: string; block: Block } | undefined {
   const descriptor = findDescriptor(action.type);
   const block = blockOf(action) as Block | undefined;
   if (descriptor?.deletion !== 'derived' || block === undefined) return undefined;
@@ -119,6 +123,6 @@ function derivable(action: Action): { field: string; block: Block } | undefined 
 
 /** A templated operation may render to Delete, so the author is assumed to have handled deletion. */
 function mayDelete(action: Action): boolean {
-  const operation = derivable(action)?.block.operation ?? '';
+  const operation = findDerivableBlock(action)?.block.operation ?? '';
   return operation === 'Delete' || findPlaceholders(operation).placeholders.length > 0;
 }

@@ -35,7 +35,7 @@ export interface ActionTraits {
 }
 
 /** The result of checking one field of an action against policy. */
-export interface RefusedPlace {
+export interface FieldPolicyResult {
   /** Field path, relative to the action. */
   at: string;
   /** Why the field is rejected, or undefined if it is allowed. */
@@ -133,7 +133,7 @@ export interface ActionDescriptor<Block = unknown> {
   /** Validates a block again once the run's parameters are known. Default: no problems. */
   checkFilledIn?(block: Block, params: Record<string, Scalar>, path: string): Problem[];
   /** Checks the statically known parts of the block against policy. Default: nothing is rejected. */
-  refusals?(block: Block, policy: Policy, planNamespace: string): RefusedPlace[];
+  refusals?(block: Block, policy: Policy, planNamespace: string): FieldPolicyResult[];
   /** The objects that the action writes, for validation against the schemas of their kinds. Default: none. */
   objects?(block: Block, path: string): WrittenObject[];
   /**

@@ -3,7 +3,7 @@ import { objectReferenceSchema, PRESERVE } from '../../core/schema.js';
 import { operationField } from '../schema/common.js';
 import type { Problem } from '../../core/problem.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
-import { error, show } from '../../core/fields.js';
+import { error, formatFieldValue } from '../../core/fields.js';
 import { checkName } from '../validate/names.js';
 import { isTemplated } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
@@ -54,12 +54,12 @@ function checkHelmChart(chart: HelmChartAction, _: StepFields, path: string): Pr
   for (const field of ['repo', 'chart', 'targetNamespace']) {
     const value = spec[field];
     if (typeof value === 'string' && value !== '') continue;
-    const message = `is ${show(value)}; operation ${operation || 'Create'} needs repo, chart and targetNamespace`;
+    const message = `is ${formatFieldValue(value)}; operation ${operation || 'Create'} needs repo, chart and targetNamespace`;
     problems.push(error(`${path}.spec.${field}`, 'InvalidField', message));
   }
   const { repo } = spec;
   if (typeof repo === 'string' && repo !== '' && !isTemplated(repo) && !/^(https?|oci):\/\//.test(repo)) {
-    const message = `is ${show(repo)}; must begin with http://, https:// or oci://`;
+    const message = `is ${formatFieldValue(repo)}; must begin with http://, https:// or oci://`;
     problems.push(error(`${path}.spec.repo`, 'InvalidField', message));
   }
   return problems;

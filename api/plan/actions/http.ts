@@ -5,15 +5,15 @@ import type { Problem } from '../../core/problem.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { isHostOf, renderHeaderValue, userInfoProblem, withoutUserInfo } from '../template/render.js';
 import { SECRET_NAME } from '../template/secret-names.js';
-import { error, member, show, warning } from '../../core/fields.js';
+import { error, childPath, formatFieldValue, warning } from '../../core/fields.js';
 import {
   checkHeaderName,
   checkHeaderNames,
   checkUrl,
-  checkVerification,
-  refusedUrl,
+  checkTlsVerification,
+  checkUrlPolicy,
 } from '../validate/requests.js';
-import { isTemplated, trySample } from '../validate/sample.js';
+import { isTemplated, tryRenderSample } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
 
 const HTTP_METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'] as const;
@@ -64,7 +64,7 @@ const httpResponseSchema = z
   })
   .describe('Summary of an HTTP response.');
 
-const READS: readonly (string | undefined)[] = ['GET', 'HEAD', 'OPTIONS'];
+const SAFE_METHODS: readonly (string | undefined)[] = ['GET', 'HEAD', 'OPTIONS'];
 
 /** HTTP: sends a request. It has no automatic inverse, because only the author knows how to undo it. */
 export const http = {
@@ -79,10 +79,10 @@ export const http = {
   outputBytes: 4 * 1024,
   check: checkHttp,
   // A templated method may render to one with side effects.
-  changesNothing: (block) => READS.includes(methodOf(block)),
-  refusals: ({ url }, policy) => refusedUrl(url, policy, 'http.url'),
+  changesNothing: (block) => SAFE_METHODS.includes(methodOf(block)),
+  refusals: ({ url }, policy) => checkUrlPolicy(url, policy, 'http.url'),
   carriesSecret: ({ headers = {} }) => Object.keys(headers).some((name) => SECRET_NAME.test(name)),
-  summary: ({ method, url }) => `${method ?? 'GET'} ${shownUrl(url)}`,
+  summary: ({ method, url }) => `${method ?? 'GET'} ${redactUrl(url)}`,
 } as const satisfies ActionDescriptor<HTTPAction>;
 
 /** The request method in upper case (default GET), or undefined if it contains a placeholder. */
@@ -97,7 +97,7 @@ function checkHttp(block: HTTPAction, _: StepFields, path: string): Problem[] {
   const problems = checkUrl(block.url, `${path}.url`);
   const method = methodOf(block);
   if (method !== undefined && !(HTTP_METHODS as readonly string[]).includes(method)) {
-    const message = `is ${show(block.method)}; must be one of ${HTTP_METHODS.join(', ')}`;
+    const message = `is ${formatFieldValue(block.method)}; must be one of ${HTTP_METHODS.join(', ')}`;
     problems.push(error(`${path}.method`, 'InvalidField', message));
   }
   if ((method === 'GET' || method === 'HEAD') && (block.body ?? '') !== '') {
@@ -109,7 +109,7 @@ function checkHttp(block: HTTPAction, _: StepFields, path: string): Problem[] {
       ),
     );
   }
-  problems.push(...checkVerification(block, path));
+  problems.push(...checkTlsVerification(block, path));
   return [...problems, ...checkSuccessCodes(block, path), ...checkHeaders(block, path)];
 }
 
@@ -140,8 +140,8 @@ function checkHost(name: string, value: string, url: string, where: string): Pro
 function checkHeaders(block: HTTPAction, path: string): Problem[] {
   const seen = new Set<string>();
   const problems = Object.entries(block.headers ?? {}).flatMap(([name, value]) => {
-    const where = member(`${path}.headers`, name);
-    const sample = trySample(where, [value], (scope) => renderHeaderValue(value, scope));
+    const where = childPath(`${path}.headers`, name);
+    const sample = tryRenderSample(where, [value], (scope) => renderHeaderValue(value, scope));
     return [
       ...checkHeaderName(name, where, seen),
       ...('problems' in sample ? sample.problems : checkHost(name, value, block.url, where)),
@@ -154,4 +154,4 @@ function checkHeaders(block: HTTPAction, path: string): Problem[] {
  * Hides credentials in the URL, which can be present if an earlier release admitted the object or the webhook was
  * bypassed.
  */
-const shownUrl = (url: string): string => (userInfoProblem(url) === undefined ? url : withoutUserInfo(url));
+const redactUrl = (url: string): string => (userInfoProblem(url) === undefined ? url : withoutUserInfo(url));

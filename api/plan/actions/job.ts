@@ -5,11 +5,11 @@ import type { Problem } from '../../core/problem.js';
 import type { Policy } from '../policy.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { renderString, renderValue } from '../template/render.js';
-import { error, show, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { checkName } from '../validate/names.js';
-import { isSample, sampled, textsOf, trySample } from '../validate/sample.js';
-import { checkTextMaps } from '../validate/text-maps.js';
-import type { ActionDescriptor, RefusedPlace, WrittenObject } from './descriptor.js';
+import { isSample, renderSample, collectStrings, tryRenderSample } from '../validate/sample.js';
+import { checkStringMaps } from '../validate/text-maps.js';
+import type { ActionDescriptor, FieldPolicyResult, WrittenObject } from './descriptor.js';
 
 const jobActionSchema = z
   .object({
@@ -41,27 +41,31 @@ export const job = {
   outputs: { jobRef: objectReferenceSchema.optional().describe('The Job that was created.') },
   names: { namespace: 'label' },
   check: checkJob,
-  refusals: refusalsOf,
-  objects: objectsOf,
+  refusals: checkJobPolicy,
+  objects: listWrittenObjects,
 } as const satisfies ActionDescriptor<JobAction>;
 
 /** Reports what would make the API server reject the Job or prevent it from finishing. */
 function checkJob(block: JobAction, _: StepFields, path: string): Problem[] {
   const template = `${path}.template`;
-  const sample = trySample(template, textsOf(block.template), (scope) => renderValue(block.template, scope));
+  const sample = tryRenderSample(template, collectStrings(block.template), (scope) =>
+    renderValue(block.template, scope),
+  );
   if ('problems' in sample) return sample.problems;
   const written = isObject(sample.value) ? sample.value : {};
   return [
     ...checkName(block.namespace, `${path}.namespace`, 'label'),
     ...checkTemplate(written, template),
-    ...checkTextMaps({ apiVersion: 'batch/v1', kind: 'Job', ...written }, '', template),
+    ...checkStringMaps({ apiVersion: 'batch/v1', kind: 'Job', ...written }, '', template),
   ];
 }
 
 function checkTemplate(template: Record<string, unknown>, path: string): Problem[] {
   const { metadata, spec } = template;
   if (!isObject(spec)) {
-    return [error(`${path}.spec`, 'InvalidJob', `is ${show(spec)}; must be the spec of a batch/v1 Job`)];
+    return [
+      error(`${path}.spec`, 'InvalidJob', `is ${formatFieldValue(spec)}; must be the spec of a batch/v1 Job`),
+    ];
   }
   const problems: Problem[] = [];
   if (isObject(metadata) && (metadata.name !== undefined || metadata.generateName !== undefined)) {
@@ -97,7 +101,7 @@ function checkTemplate(template: Record<string, unknown>, path: string): Problem
       error(
         `${path}.spec.template.spec`,
         'InvalidJob',
-        `is ${show(pod)}; must be a pod spec with containers`,
+        `is ${formatFieldValue(pod)}; must be a pod spec with containers`,
       ),
     );
     return problems;
@@ -109,12 +113,16 @@ function checkPod(pod: Record<string, unknown>, path: string): Problem[] {
   const problems: Problem[] = [];
   const { restartPolicy, containers } = pod;
   if (restartPolicy !== 'Never' && restartPolicy !== 'OnFailure' && !isSample(restartPolicy)) {
-    const message = `is ${show(restartPolicy)}; must be Never or OnFailure for a Job`;
+    const message = `is ${formatFieldValue(restartPolicy)}; must be Never or OnFailure for a Job`;
     problems.push(error(`${path}.restartPolicy`, 'InvalidJob', message));
   }
   if (!Array.isArray(containers) || containers.length === 0) {
     problems.push(
-      error(`${path}.containers`, 'InvalidJob', `is ${show(containers)}; needs at least one container`),
+      error(
+        `${path}.containers`,
+        'InvalidJob',
+        `is ${formatFieldValue(containers)}; needs at least one container`,
+      ),
     );
     return problems;
   }
@@ -123,7 +131,11 @@ function checkPod(pod: Record<string, unknown>, path: string): Problem[] {
       const value = isObject(container) ? container[field] : undefined;
       if (typeof value === 'string' && value !== '') continue;
       problems.push(
-        error(`${path}.containers[${index}].${field}`, 'InvalidJob', `is ${show(value)}; must be a string`),
+        error(
+          `${path}.containers[${index}].${field}`,
+          'InvalidJob',
+          `is ${formatFieldValue(value)}; must be a string`,
+        ),
       );
     }
   }
@@ -131,9 +143,12 @@ function checkPod(pod: Record<string, unknown>, path: string): Problem[] {
 }
 
 /** Checks the Job that the template would create against policy. */
-function refusalsOf({ template: written, namespace: own }: JobAction, policy: Policy): RefusedPlace[] {
-  const template = sampled(textsOf(written), (scope) => renderValue(written, scope));
-  const namespace = sampled([own ?? ''], (scope) => renderString(own || 'default', scope));
+function checkJobPolicy(
+  { template: written, namespace: own }: JobAction,
+  policy: Policy,
+): FieldPolicyResult[] {
+  const template = renderSample(collectStrings(written), (scope) => renderValue(written, scope));
+  const namespace = renderSample([own ?? ''], (scope) => renderString(own || 'default', scope));
   const spec = isObject(template) && isObject(template.spec) ? template.spec : template;
   const object = {
     apiVersion: 'batch/v1',
@@ -144,9 +159,9 @@ function refusalsOf({ template: written, namespace: own }: JobAction, policy: Po
   return [{ at: 'job.template', why: policy.refuseObject(object, 'Create') }];
 }
 
-function objectsOf({ template: written }: JobAction, path: string): WrittenObject[] {
+function listWrittenObjects({ template: written }: JobAction, path: string): WrittenObject[] {
   if (!isObject(written)) return [];
-  const rendered = sampled(textsOf(written), (scope) => renderValue(written, scope));
+  const rendered = renderSample(collectStrings(written), (scope) => renderValue(written, scope));
   const template = isObject(rendered) ? rendered : {};
   const spec = isObject(template.spec) ? template : { spec: template };
   const object = { apiVersion: 'batch/v1', kind: 'Job', ...spec };

@@ -2,17 +2,24 @@ import { z } from 'zod';
 import { objectReferenceSchema } from '../../core/schema.js';
 import { operationField } from '../schema/common.js';
 import { isObject } from '../../core/json.js';
-import { objectsIn } from '../../core/manifest.js';
-import { KEEP_THE_REST, namedLists } from '../../core/named-lists.js';
+import { flattenManifests } from '../../core/manifest.js';
+import { KEEP_OMITTED_ITEMS_HINT, findNamedLists } from '../../core/named-lists.js';
 import type { Problem } from '../../core/problem.js';
 import type { Policy } from '../policy.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { renderDocuments, renderString } from '../template/render.js';
-import { error, show, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { isLabel, MAX_NAME_LENGTH } from '../validate/names.js';
-import { blankScope, isSample, isTemplated, sampled, trySample, withoutBlanks } from '../validate/sample.js';
-import { checkTextMaps } from '../validate/text-maps.js';
-import type { ActionDescriptor, RefusedPlace, WrittenObject } from './descriptor.js';
+import {
+  blankScope,
+  isSample,
+  isTemplated,
+  renderSample,
+  tryRenderSample,
+  withoutBlanks,
+} from '../validate/sample.js';
+import { checkStringMaps } from '../validate/text-maps.js';
+import type { ActionDescriptor, FieldPolicyResult, WrittenObject } from './descriptor.js';
 
 const OPERATIONS = ['Create', 'Apply', 'Patch', 'Replace', 'Delete'] as const;
 
@@ -65,8 +72,8 @@ export const kubernetesResource = {
   },
   manifest: 'manifest',
   check: checkResource,
-  refusals: refusalsOf,
-  objects: objectsOf,
+  refusals: checkResourcePolicy,
+  objects: listWrittenObjects,
   carriesSecret: ({ manifest }) => SECRET_KIND.test(manifest),
 } as const satisfies ActionDescriptor<KubernetesResourceAction>;
 
@@ -74,22 +81,30 @@ export const kubernetesResource = {
 function checkResource(resource: KubernetesResourceAction, _: StepFields, path: string): Problem[] {
   const where = `${path}.manifest`;
   const { manifest } = resource;
-  const sample = trySample(where, [manifest], (scope) => objectsIn(renderDocuments(manifest, scope)));
+  const sample = tryRenderSample(where, [manifest], (scope) =>
+    flattenManifests(renderDocuments(manifest, scope)),
+  );
   if ('problems' in sample) return sample.problems;
   const objects = sample.value;
   const operation = resource.operation || 'Create';
-  const isOpen = isTemplated(operation);
+  const hasPlaceholder = isTemplated(operation);
   return [
     ...checkDocuments(objects, where),
     ...checkNames(manifest, objects, where),
     ...(operation === 'Delete' ? [] : checkValues(objects, where)),
-    ...(operation === 'Patch' && resource.patchType !== 'strategic' ? warnOfLists(objects, where) : []),
-    ...(isOpen ? [] : checkFit(resource, operation, path)),
+    ...(operation === 'Patch' && resource.patchType !== 'strategic'
+      ? warnAboutReplacedLists(objects, where)
+      : []),
+    ...(hasPlaceholder ? [] : checkOperationFields(resource, operation, path)),
   ];
 }
 
 /** Warns about fields that have no effect on the chosen operation. */
-function checkFit(resource: KubernetesResourceAction, operation: string, path: string): Problem[] {
+function checkOperationFields(
+  resource: KubernetesResourceAction,
+  operation: string,
+  path: string,
+): Problem[] {
   const owners = { force: 'Apply', patchType: 'Patch' } as const;
   const problems = Object.entries(owners).flatMap(([field, owner]) =>
     resource[field as keyof typeof owners] === undefined || operation === owner
@@ -109,20 +124,20 @@ function checkFit(resource: KubernetesResourceAction, operation: string, path: s
 }
 
 /** The message prefix that identifies one document in a multi-document manifest. */
-const whichOf = (objects: readonly unknown[], index: number): string =>
+const documentPrefix = (objects: readonly unknown[], index: number): string =>
   objects.length > 1 ? `document ${index + 1}: ` : '';
 
 const checkValues = (objects: readonly unknown[], path: string): Problem[] =>
   objects.flatMap((object, index) =>
-    isObject(object) ? checkTextMaps(object, whichOf(objects, index), path) : [],
+    isObject(object) ? checkStringMaps(object, documentPrefix(objects, index), path) : [],
   );
 
 /** A merge patch replaces a list as a whole, so anything that the patch omits from the list is lost. */
-function warnOfLists(objects: readonly unknown[], path: string): Problem[] {
+function warnAboutReplacedLists(objects: readonly unknown[], path: string): Problem[] {
   return objects.flatMap((object, index) =>
-    namedLists(object).map((list) => {
+    findNamedLists(object).map((list) => {
       const names = list.names.map((name) => (isSample(name) ? 'a placeholder' : JSON.stringify(name)));
-      const message = `${whichOf(objects, index)}${list.path} replaces the whole list: items other than ${names.join(', ')}, and any of their fields omitted here, are lost; ${KEEP_THE_REST}`;
+      const message = `${documentPrefix(objects, index)}${list.path} replaces the whole list: items other than ${names.join(', ')}, and any of their fields omitted here, are lost; ${KEEP_OMITTED_ITEMS_HINT}`;
       return warning(path, 'ReplacesList', message);
     }),
   );
@@ -134,9 +149,15 @@ function checkDocuments(documents: readonly unknown[], path: string): Problem[] 
   }
   const seen = new Set<string>();
   return documents.flatMap((document, index) => {
-    const which = whichOf(documents, index);
+    const which = documentPrefix(documents, index);
     if (!isObject(document)) {
-      return [error(path, 'InvalidManifest', `${which}is ${show(document)}; must be a Kubernetes object`)];
+      return [
+        error(
+          path,
+          'InvalidManifest',
+          `${which}is ${formatFieldValue(document)}; must be a Kubernetes object`,
+        ),
+      ];
     }
     const problems = checkIdentity(document, which, path);
     const key = identityOf(document);
@@ -163,7 +184,11 @@ function checkIdentity(document: Record<string, unknown>, which: string, path: s
         ? '; generateName is not supported, because a retry must be able to find the object'
         : '';
     problems.push(
-      error(path, 'InvalidManifest', `${which}${field} is ${show(value)}; must be a string${hint}`),
+      error(
+        path,
+        'InvalidManifest',
+        `${which}${field} is ${formatFieldValue(value)}; must be a string${hint}`,
+      ),
     );
   }
   return problems;
@@ -178,13 +203,13 @@ const LABEL_NAMED: ReadonlySet<unknown> = new Set(['v1/Namespace', 'v1/Service']
  */
 function checkNames(manifest: string, documents: readonly unknown[], path: string): Problem[] {
   const objects = documents.map((document) => (isObject(document) ? document : {}));
-  const isOpen = objects.some(
+  const hasPlaceholder = objects.some(
     ({ metadata }) => isObject(metadata) && (isSample(metadata.name) || isSample(metadata.namespace)),
   );
-  const written = isOpen ? objectsIn(renderDocuments(manifest, blankScope([manifest]))) : [];
+  const written = hasPlaceholder ? flattenManifests(renderDocuments(manifest, blankScope([manifest]))) : [];
   return objects.flatMap(({ apiVersion, kind, metadata }, index) => {
     if (!isObject(metadata)) return [];
-    const which = whichOf(objects, index);
+    const which = documentPrefix(objects, index);
     const own = written[index];
     const blank = isObject(own) && isObject(own.metadata) ? own.metadata : {};
     const isLabelNamed = LABEL_NAMED.has(`${String(apiVersion)}/${String(kind)}`);
@@ -195,29 +220,33 @@ function checkNames(manifest: string, documents: readonly unknown[], path: strin
     return fields.flatMap(([field, form]): Problem[] => {
       const name = metadata[field];
       if (typeof name !== 'string' || name === '') return [];
-      const fault = isSample(name) ? faultOfOpen(blank[field], form) : faultOf(name, form);
-      if (fault === undefined) return [];
-      return [error(path, 'InvalidName', `${which}metadata.${field} is ${show(name)}; ${fault}`)];
+      const problem = isSample(name)
+        ? findTemplatedNameProblem(blank[field], form)
+        : findNameProblem(name, form);
+      if (problem === undefined) return [];
+      return [
+        error(path, 'InvalidName', `${which}metadata.${field} is ${formatFieldValue(name)}; ${problem}`),
+      ];
     });
   });
 }
 
 type NameForm = 'label' | 'segment';
 
-const longest = (form: NameForm): number => MAX_NAME_LENGTH[form === 'label' ? 'label' : 'subdomain'];
+const maxNameLength = (form: NameForm): number => MAX_NAME_LENGTH[form === 'label' ? 'label' : 'subdomain'];
 
 /** Allowed characters vary by kind, but no name may alter the path of an API request. */
-function faultOf(name: string, form: NameForm): string | undefined {
-  const max = longest(form);
+function findNameProblem(name: string, form: NameForm): string | undefined {
+  const max = maxNameLength(form);
   if (name.length > max) return `it has ${name.length} characters, but the limit is ${max}: shorten it`;
   if (form === 'label')
     return isLabel(name) ? undefined : 'it may contain only lowercase letters, digits and "-"';
   return /^\.\.?$|[/%]/.test(name) ? 'a name cannot be "." or ".." or contain "/" or "%"' : undefined;
 }
 
-function faultOfOpen(blank: unknown, form: NameForm): string | undefined {
+function findTemplatedNameProblem(blank: unknown, form: NameForm): string | undefined {
   const fixed = typeof blank === 'string' ? withoutBlanks(blank).length : 0;
-  const max = longest(form);
+  const max = maxNameLength(form);
   if (fixed <= max) return undefined;
   return `it has ${fixed} characters excluding placeholders, but the limit is ${max}: shorten it`;
 }
@@ -230,13 +259,14 @@ function identityOf(document: Record<string, unknown>): string | undefined {
   return `${apiVersion}/${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 }
 
-function refusalsOf(
+function checkResourcePolicy(
   { manifest, operation: written }: KubernetesResourceAction,
   policy: Policy,
   planNamespace: string,
-): RefusedPlace[] {
-  const operation = sampled([written ?? ''], (scope) => renderString(written || 'Create', scope));
-  const documents = sampled([manifest], (scope) => objectsIn(renderDocuments(manifest, scope))) ?? [];
+): FieldPolicyResult[] {
+  const operation = renderSample([written ?? ''], (scope) => renderString(written || 'Create', scope));
+  const documents =
+    renderSample([manifest], (scope) => flattenManifests(renderDocuments(manifest, scope))) ?? [];
   return documents.filter(isObject).map((object) => {
     const metadata = isObject(object.metadata) ? object.metadata : {};
     // Only the cluster knows which kinds are cluster-scoped, so an object without a namespace is checked again at run
@@ -248,13 +278,14 @@ function refusalsOf(
   });
 }
 
-function objectsOf(resource: KubernetesResourceAction, path: string): WrittenObject[] {
+function listWrittenObjects(resource: KubernetesResourceAction, path: string): WrittenObject[] {
   const { manifest, operation, fieldValidation, patchType } = resource;
   if (operation === 'Delete') return [];
-  const objects = sampled([manifest], (scope) => objectsIn(renderDocuments(manifest, scope))) ?? [];
+  const objects =
+    renderSample([manifest], (scope) => flattenManifests(renderDocuments(manifest, scope))) ?? [];
   return objects.filter(isObject).map((object, index) => ({
     path: `${path}.manifest`,
-    which: whichOf(objects, index),
+    which: documentPrefix(objects, index),
     object,
     isLenient: fieldValidation === 'Warn',
     isStrategic: patchType === 'strategic',

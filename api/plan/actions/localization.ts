@@ -4,7 +4,7 @@ import { operationField } from '../schema/common.js';
 import { feedSchema } from '../schema/actions/feed.js';
 import type { Problem } from '../../core/problem.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
-import { checkOneForm, checkOverrideBody } from '../validate/clusternet.js';
+import { checkFlatOrNested, checkOverrideBody } from '../validate/clusternet.js';
 import { checkName } from '../validate/names.js';
 import type { ActionDescriptor } from './descriptor.js';
 
@@ -83,7 +83,7 @@ export const localization = {
 function checkLocalization(block: LocalizationAction, _: StepFields, path: string): Problem[] {
   const spec = block.spec;
   return [
-    ...checkOneForm(block, ['priority', 'overridePolicy', 'feed', 'overrides'], path),
+    ...checkFlatOrNested(block, ['priority', 'overridePolicy', 'feed', 'overrides'], path),
     ...checkName(block.name, `${path}.name`, 'subdomain'),
     ...checkName(block.namespace, `${path}.namespace`, 'label'),
     ...checkOverrideBody(spec ?? block, block.operation, spec === undefined ? path : `${path}.spec`),

@@ -5,9 +5,9 @@ import type { StepFields } from '../schema/actions/step-fields.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import { renderString } from '../template/render.js';
 import { SECRET_NAME } from '../template/secret-names.js';
-import { error, show, warning } from '../../core/fields.js';
-import { checkHeaderNames, checkUrl, checkVerification, refusedUrl } from '../validate/requests.js';
-import { isTemplated, trySample } from '../validate/sample.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { checkHeaderNames, checkUrl, checkTlsVerification, checkUrlPolicy } from '../validate/requests.js';
+import { isTemplated, tryRenderSample } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
 
 const NOTIFY_TYPES = ['Webhook', 'CloudEvents', 'Slack', 'Lark', 'Email'] as const;
@@ -96,7 +96,7 @@ export const notify = {
   check: checkNotify,
   changesNothing: () => true,
   isOptional: ({ required }) => required !== true,
-  refusals: ({ url }, policy) => refusedUrl(url, policy, 'notify.url'),
+  refusals: ({ url }, policy) => checkUrlPolicy(url, policy, 'notify.url'),
   // A chat webhook URL is a credential: it grants permission to post.
   carriesSecret: ({ type, url }) => url !== undefined && (type === 'Slack' || type === 'Lark'),
   summary: ({ type }) => `by ${type}`,
@@ -106,7 +106,7 @@ export const notify = {
 const ADDRESS = /^(?:[^<>\r\n,;]*<[^\s<>@,;]+@[^\s<>@,;]+>|[^\s<>@,;]+@[^\s<>@,;]+)$/;
 
 /** Fields that apply only to some notification types. */
-const OWN_FIELDS = {
+const TYPE_SPECIFIC_FIELDS = {
   url: ['Webhook', 'CloudEvents', 'Slack', 'Lark'],
   urlFrom: ['Webhook', 'CloudEvents', 'Slack', 'Lark'],
   headersFrom: ['Webhook', 'CloudEvents'],
@@ -117,8 +117,9 @@ const OWN_FIELDS = {
 /** Validates the destination and checks that the message includes no secret parameter. */
 function checkNotify(block: NotifyAction, _: StepFields, path: string): Problem[] {
   const { type } = block;
-  const problems = Object.entries(OWN_FIELDS).flatMap(([field, types]) =>
-    block[field as keyof typeof OWN_FIELDS] === undefined || (types as readonly string[]).includes(type)
+  const problems = Object.entries(TYPE_SPECIFIC_FIELDS).flatMap(([field, types]) =>
+    block[field as keyof typeof TYPE_SPECIFIC_FIELDS] === undefined ||
+    (types as readonly string[]).includes(type)
       ? []
       : [
           error(
@@ -128,16 +129,16 @@ function checkNotify(block: NotifyAction, _: StepFields, path: string): Problem[
           ),
         ],
   );
-  problems.push(...checkVerification(block, path));
+  problems.push(...checkTlsVerification(block, path));
   for (const field of ['subject', 'template'] as const) {
     problems.push(...checkText(block[field], `${path}.${field}`));
   }
-  return [...problems, ...(type === 'Email' ? checkEmail(block, path) : checkAddress(block, path))];
+  return [...problems, ...(type === 'Email' ? checkEmail(block, path) : checkDestination(block, path))];
 }
 
 function checkText(text: string | undefined, path: string): Problem[] {
   if (text === undefined) return [];
-  const sample = trySample(path, [text], (scope) => renderString(text, scope));
+  const sample = tryRenderSample(path, [text], (scope) => renderString(text, scope));
   const problems = 'problems' in sample ? sample.problems : [];
   for (const { reference } of findPlaceholders(text).placeholders) {
     if (reference.kind !== 'param' || !SECRET_NAME.test(reference.name)) continue;
@@ -152,7 +153,7 @@ function checkText(text: string | undefined, path: string): Problem[] {
   return problems;
 }
 
-function checkAddress(block: NotifyAction, path: string): Problem[] {
+function checkDestination(block: NotifyAction, path: string): Problem[] {
   const { type, url, urlFrom } = block;
   if ((url === undefined) === (urlFrom === undefined)) {
     const found = url === undefined ? 'neither' : 'both';
@@ -184,7 +185,11 @@ function checkEmail({ email, insecureSkipVerify }: NotifyAction, path: string): 
   ]) {
     if (isTemplated(address) || ADDRESS.test(address)) continue;
     problems.push(
-      error(where, 'InvalidField', `is ${show(address)}; must be an address such as ops@example.org`),
+      error(
+        where,
+        'InvalidField',
+        `is ${formatFieldValue(address)}; must be an address such as ops@example.org`,
+      ),
     );
   }
   if (email.security === 'None') {

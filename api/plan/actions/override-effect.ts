@@ -4,8 +4,8 @@
  * S3.35).
  */
 import { isObject } from '../../core/json.js';
-import { applyJsonPatch, mergePatch, nearest } from '../../core/json-patch.js';
-import type { Patched } from '../../core/json-patch.js';
+import { applyJsonPatch, mergePatch, findNearestValue } from '../../core/json-patch.js';
+import type { JsonPatchResult } from '../../core/json-patch.js';
 import { readYaml } from '../../core/yaml.js';
 
 export type OverrideKind = 'Localization' | 'Globalization';
@@ -48,7 +48,7 @@ export interface OverrideFault {
   detail: string;
 }
 
-export interface OverrideJudgement {
+export interface OverrideEvaluation {
   /** Warnings, such as other overrides that may take precedence. */
   notes: string[];
   /** The operation that makes the override ineffective or harmful. */
@@ -62,20 +62,20 @@ const MAX_VALUE_LENGTH = 40;
 const MAX_KEYS = 8;
 
 /** Whether evaluating the override requires its target object. */
-export const needsTarget = (spec: Record<string, unknown>): boolean =>
+export const needsOverrideTarget = (spec: Record<string, unknown>): boolean =>
   overridesOf(spec).some(({ type }) => type === 'JSONPatch');
 
 /**
  * Evaluates an override against its target, after applying earlier overrides, and against other overrides of the same
  * priority.
  */
-export function judgeOverride(object: OverrideObject, sources: OverrideSources): OverrideJudgement {
+export function evaluateOverride(object: OverrideObject, sources: OverrideSources): OverrideEvaluation {
   const { spec } = object;
   const feed = isObject(spec.feed) ? spec.feed : undefined;
   if (feed === undefined || feed.kind === 'HelmChart') return { notes: [], doubts: [] };
-  const others = othersOf(object, feed, sources);
-  const notes = rivals(object, others);
-  if (!needsTarget(spec)) return { notes, doubts: [] };
+  const others = findOverridesOnFeed(object, feed, sources);
+  const notes = warnAboutEqualPriority(object, others);
+  if (!needsOverrideTarget(spec)) return { notes, doubts: [] };
   const { target } = sources;
   if (target === undefined) {
     const what = `${String(feed.kind)} ${feedName(feed)}`;
@@ -84,11 +84,11 @@ export function judgeOverride(object: OverrideObject, sources: OverrideSources):
       doubts: [],
     };
   }
-  const before = earlierThan(object, others).reduce<unknown>(
-    (document, one) => applied(document, overridesOf(one.spec)),
+  const before = findEarlierOverrides(object, others).reduce<unknown>(
+    (document, one) => applyOverrides(document, overridesOf(one.spec)),
     target.document,
   );
-  return { notes, ...tried(before, overridesOf(spec)) };
+  return { notes, ...dryRunOverrides(before, overridesOf(spec)) };
 }
 
 interface Override {
@@ -102,17 +102,17 @@ function overridesOf(spec: unknown): Override[] {
   return list.filter(isObject).map(({ name, type, value }) => ({
     name: typeof name === 'string' ? name : '',
     type,
-    content: contentOf(value),
+    content: parseOverrideValue(value),
   }));
 }
 
-function contentOf(value: unknown): unknown {
+function parseOverrideValue(value: unknown): unknown {
   const read = typeof value === 'string' ? readYaml(value) : undefined;
   return read?.ok === true ? read.value : undefined;
 }
 
 /** Applies overrides the way Clusternet does, skipping those that fail. */
-function applied(document: unknown, overrides: readonly Override[]): unknown {
+function applyOverrides(document: unknown, overrides: readonly Override[]): unknown {
   let result = document;
   for (const { type, content } of overrides) {
     if ((type === 'MergePatch' || type === 'Helm') && isObject(content)) result = mergePatch(result, content);
@@ -124,10 +124,10 @@ function applied(document: unknown, overrides: readonly Override[]): unknown {
 }
 
 /** Applies overrides in order. Returns the first failure, and warnings about the overrides before it. */
-function tried(
+function dryRunOverrides(
   document: unknown,
   overrides: readonly Override[],
-): Pick<OverrideJudgement, 'fault' | 'doubts'> {
+): Pick<OverrideEvaluation, 'fault' | 'doubts'> {
   let result = document;
   const doubts: OverrideFault[] = [];
   for (const [index, one] of overrides.entries()) {
@@ -139,11 +139,11 @@ function tried(
         name,
         operation,
         message,
-        detail: `operation ${operation + 1} (${describe(content[operation])}) at ${path || '/'}, where ${describeReached(at, path)}`,
+        detail: `operation ${operation + 1} (${describeOperation(content[operation])}) at ${path || '/'}, where ${describeNearestValue(at, path)}`,
       });
       if (!patched.ok) {
         return {
-          fault: fault(patched.operation, patched.path, complaint(patched), patched.document),
+          fault: fault(patched.operation, patched.path, describePatchFailure(patched), patched.document),
           doubts,
         };
       }
@@ -152,12 +152,12 @@ function tried(
         doubts.push(fault(operation, path, message, result));
       }
     }
-    result = applied(result, [one]);
+    result = applyOverrides(result, [one]);
   }
   return { doubts };
 }
 
-function describe(operation: unknown): string {
+function describeOperation(operation: unknown): string {
   if (!isObject(operation)) return '';
   const { op, value, from } = operation;
   const what = value === undefined ? from : value;
@@ -167,8 +167,8 @@ function describe(operation: unknown): string {
 }
 
 /** Describes the deepest existing value along a path. Lists only keys, because values may be secret. */
-function describeReached(document: unknown, path: string): string {
-  const { path: reached, value } = nearest(document, path);
+function describeNearestValue(document: unknown, path: string): string {
+  const { path: reached, value } = findNearestValue(document, path);
   const where = reached === '' ? 'the object' : reached;
   if (Array.isArray(value)) return `${where} is a list of ${value.length}`;
   if (!isObject(value)) return `${where} is ${value === null ? 'null' : `a ${typeof value}`}`;
@@ -179,15 +179,15 @@ function describeReached(document: unknown, path: string): string {
     : `${where} has ${keys.slice(0, MAX_KEYS).join(', ')}${more}`;
 }
 
-function complaint({ why, path }: Extract<Patched, { ok: false }>): string {
-  const stops = 'so Clusternet would deploy none of this Subscription to the cluster';
+function describePatchFailure({ why, path }: Extract<JsonPatchResult, { ok: false }>): string {
+  const consequence = 'so Clusternet would deploy none of this Subscription to the cluster';
   switch (why) {
     case 'missing':
       return `refers to path ${path}, which does not exist, so Clusternet would silently skip the whole patch`;
     case 'test':
-      return `tests ${path}, which has a different value, ${stops}`;
+      return `tests ${path}, which has a different value, ${consequence}`;
     case 'index':
-      return `refers to ${path}, a list index that is out of range, ${stops}`;
+      return `refers to ${path}, a list index that is out of range, ${consequence}`;
   }
 }
 
@@ -195,7 +195,7 @@ function complaint({ why, path }: Extract<Patched, { ok: false }>): string {
  * Finds the other overrides on the same feed. Localizations are irrelevant to a Globalization because they are applied
  * after it.
  */
-function othersOf(
+function findOverridesOnFeed(
   object: OverrideObject,
   feed: Record<string, unknown>,
   sources: OverrideSources,
@@ -215,13 +215,13 @@ function othersOf(
   };
 }
 
-type Others = ReturnType<typeof othersOf>;
+type OverridesOnFeed = ReturnType<typeof findOverridesOnFeed>;
 
-const sameKind = ({ kind }: OverrideObject, others: Others): OverrideDocument[] =>
+const sameKind = ({ kind }: OverrideObject, others: OverridesOnFeed): OverrideDocument[] =>
   kind === 'Localization' ? others.local : others.global;
 
 /** The overrides applied before this one, in order: Globalizations first, and each kind by ascending priority. */
-function earlierThan(object: OverrideObject, others: Others): OverrideDocument[] {
+function findEarlierOverrides(object: OverrideObject, others: OverridesOnFeed): OverrideDocument[] {
   const byPriority = (a: OverrideDocument, b: OverrideDocument): number =>
     priorityOf(a.spec) - priorityOf(b.spec);
   const lower = sameKind(object, others).filter((one) => priorityOf(one.spec) <= priorityOf(object.spec));
@@ -230,7 +230,7 @@ function earlierThan(object: OverrideObject, others: Others): OverrideDocument[]
 }
 
 /** Warns about other overrides on the same feed with the same priority. */
-function rivals(object: OverrideObject, others: Others): string[] {
+function warnAboutEqualPriority(object: OverrideObject, others: OverridesOnFeed): string[] {
   const priority = priorityOf(object.spec);
   const equal = sameKind(object, others)
     .filter((one) => priorityOf(one.spec) === priority)

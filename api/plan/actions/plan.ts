@@ -7,7 +7,7 @@ import type { StepFields } from '../schema/actions/step-fields.js';
 import { renderString } from '../template/render.js';
 import { warning } from '../../core/fields.js';
 import { checkName, checkUnique } from '../validate/names.js';
-import { textsOf, trySample } from '../validate/sample.js';
+import { collectStrings, tryRenderSample } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
 import type { StepInput } from './step-input.js';
 
@@ -65,7 +65,7 @@ export const plan = {
   },
   names: { name: 'subdomain' },
   check: checkPlan,
-  step: stepOf,
+  step: buildStepInput,
   summary: ({ name }) => `runs plan ${name}`,
 } as const satisfies ActionDescriptor<PlanAction>;
 
@@ -79,7 +79,7 @@ function checkPlan(block: PlanAction, step: StepFields, path: string): Problem[]
   for (const [index, { value }] of params.entries()) {
     if (typeof value !== 'string') continue;
     const where = `${path}.params[${index}].value`;
-    const sample = trySample(where, textsOf(value), (scope) => renderString(value, scope));
+    const sample = tryRenderSample(where, collectStrings(value), (scope) => renderString(value, scope));
     if ('problems' in sample) problems.push(...sample.problems);
   }
   const outer = path.replace(/\.plan$/, '');
@@ -95,7 +95,7 @@ function checkPlan(block: PlanAction, step: StepFields, path: string): Problem[]
 }
 
 /** An absent timeout and `0s` both mean no limit. */
-function stepOf(_: PlanAction, { timeout = '' }: StepFields): StepInput {
+function buildStepInput(_: PlanAction, { timeout = '' }: StepFields): StepInput {
   const timeoutMs = parseDuration(timeout) || undefined;
   return { kind: 'plan', ...(timeoutMs !== undefined && { timeoutMs }) };
 }

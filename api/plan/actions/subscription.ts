@@ -5,8 +5,8 @@ import { feedSchema } from '../schema/actions/feed.js';
 import { isObject } from '../../core/json.js';
 import type { Problem } from '../../core/problem.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
-import { checkAffinity, checkOneForm } from '../validate/clusternet.js';
-import { error, show, warning } from '../../core/fields.js';
+import { checkAffinity, checkFlatOrNested } from '../validate/clusternet.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { checkName } from '../validate/names.js';
 import { isTemplated } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
@@ -70,7 +70,7 @@ export const subscription = {
   },
   names: { name: 'subdomain', namespace: 'label' },
   check: checkSubscription,
-  advise: adviseWaiting,
+  advise: recommendWaitReady,
 } as const satisfies ActionDescriptor<SubscriptionAction>;
 
 function checkSubscription(block: SubscriptionAction, _: StepFields, path: string): Problem[] {
@@ -79,14 +79,14 @@ function checkSubscription(block: SubscriptionAction, _: StepFields, path: strin
   const body = spec ?? block;
   const where = spec === undefined ? path : `${path}.spec`;
   const problems = [
-    ...checkOneForm(block, ['feeds', 'subscribers', 'schedulingStrategy'], path),
+    ...checkFlatOrNested(block, ['feeds', 'subscribers', 'schedulingStrategy'], path),
     ...checkName(block.name, `${path}.name`, 'subdomain'),
     ...checkName(block.namespace, `${path}.namespace`, 'label'),
   ];
   if (operation === 'Delete') return problems;
   const strategy = body.schedulingStrategy;
   if (typeof strategy === 'string' && !isTemplated(strategy) && !STRATEGIES.includes(strategy)) {
-    const message = `is ${show(strategy)}; must be one of ${STRATEGIES.join(', ')}`;
+    const message = `is ${formatFieldValue(strategy)}; must be one of ${STRATEGIES.join(', ')}`;
     problems.push(error(`${where}.schedulingStrategy`, 'InvalidField', message));
   }
   if (operation === 'Create' || operation === 'Replace') {
@@ -97,7 +97,7 @@ function checkSubscription(block: SubscriptionAction, _: StepFields, path: strin
         error(
           `${where}.${field}`,
           'InvalidField',
-          `is ${show(list)}; operation ${operation} needs at least one`,
+          `is ${formatFieldValue(list)}; operation ${operation} needs at least one`,
         ),
       );
     }
@@ -115,7 +115,7 @@ function checkSubscribers(subscribers: unknown, path: string): Problem[] {
         error(
           where,
           'NoClusterAffinity',
-          `is ${show(affinity)}; without it no cluster matches, which removes the feeds from every cluster: select clusters, or use {} for all`,
+          `is ${formatFieldValue(affinity)}; without it no cluster matches, which removes the feeds from every cluster: select clusters, or use {} for all`,
         ),
       ];
     }
@@ -123,7 +123,7 @@ function checkSubscribers(subscribers: unknown, path: string): Problem[] {
   });
 }
 
-function adviseWaiting(
+function recommendWaitReady(
   { operation }: SubscriptionAction,
   { waitReady }: StepFields,
   path: string,

@@ -4,8 +4,8 @@ import { ACTION_ACTIVITIES, WAIT_ACTIVITIES } from './activities.js';
 import type { ActionDescriptor } from './descriptor.js';
 import { ACTION_TYPES, ACTIVITY_TYPES, descriptorOf, findDescriptor } from './table.js';
 import type { ACTIONS } from './table.js';
-import { isStepType, PARTICULAR, traitsOf } from './traits.js';
-import type { Particular } from './traits.js';
+import { isStepType, ACTION_TRAITS, traitsOf } from './traits.js';
+import type { ActionTraitsByType } from './traits.js';
 
 const toySchema = z.object({ words: z.string() });
 type Toy = z.infer<typeof toySchema>;
@@ -43,12 +43,13 @@ describe('the table of action types', () => {
   });
 
   it('does not compile if a type omits a required declaration', () => {
-    const { preflight: _, ...unsaid } = toy;
+    const { preflight: _, ...withoutPreflight } = toy;
     // @ts-expect-error the preflight behavior is not declared
-    const forgotten: ActionDescriptor<Toy> = unsaid;
+    const incomplete: ActionDescriptor<Toy> = withoutPreflight;
     // @ts-expect-error the isWait trait is not listed for workflow code
-    const untold: Particular<typeof ACTIONS & { Untold: { traits: { isWait: true } } }> = PARTICULAR;
-    const told: Particular<typeof ACTIONS & { Untold: typeof toy }> = PARTICULAR;
-    expect([forgotten, untold, told]).toHaveLength(3);
+    const withUnlistedTraits: ActionTraitsByType<typeof ACTIONS & { Untold: { traits: { isWait: true } } }> =
+      ACTION_TRAITS;
+    const withoutTraits: ActionTraitsByType<typeof ACTIONS & { Untold: typeof toy }> = ACTION_TRAITS;
+    expect([incomplete, withUnlistedTraits, withoutTraits]).toHaveLength(3);
   });
 });

@@ -66,5 +66,5 @@ export const findDescriptor = (type: string | undefined): ActionDescriptor | und
   isActionType(type) ? descriptorOf(type) : undefined;
 
 /** The action types whose descriptor satisfies a predicate. */
-export const typesWhere = (is: (descriptor: ActionDescriptor) => boolean): ActionType[] =>
-  ACTION_TYPES.filter((type) => is(descriptorOf(type)));
+export const filterActionTypes = (predicate: (descriptor: ActionDescriptor) => boolean): ActionType[] =>
+  ACTION_TYPES.filter((type) => predicate(descriptorOf(type)));

@@ -4,7 +4,7 @@ import { terraform } from './terraform.js';
 import type { TerraformAction } from './terraform.js';
 
 const PATH = 'spec.actions[0].terraform';
-const found = (block: Partial<TerraformAction>, step: StepFields = {}): string[] =>
+const problemsFor = (block: Partial<TerraformAction>, step: StepFields = {}): string[] =>
   terraform
     .check({ workspaceRef: { name: 'site' }, ...block }, step, PATH)
     .map(({ severity, path, message }) => `${severity} ${path.replace(PATH, 'tf')}: ${message}`);
@@ -25,7 +25,7 @@ describe('a Terraform action', () => {
       ],
       undo: 'Destroy',
     };
-    expect(found(block, { timeout: '2h' })).toEqual([]);
+    expect(problemsFor(block, { timeout: '2h' })).toEqual([]);
   });
 
   it.each<[string, Partial<TerraformAction>, string]>([
@@ -72,14 +72,14 @@ describe('a Terraform action', () => {
       'warning tf.undo: has no effect: a run of type plan_only changes nothing',
     ],
   ])('reports %s with the path, the value and the allowed values [T14.1]', (_, block, message) => {
-    const problems = found(block);
+    const problems = problemsFor(block);
     expect(problems).toHaveLength(1);
     expect(problems[0]).toContain(message);
   });
 
   it('is never retried, and has no timeout unless one is set [T14.1]', () => {
     const step = { totalTimeout: '1h', retryPolicy: { limit: 3 } };
-    expect(found({}, step).map((text) => text.split(': ', 1)[0])).toEqual([
+    expect(problemsFor({}, step).map((text) => text.split(': ', 1)[0])).toEqual([
       'warning spec.actions[0].totalTimeout',
       'warning spec.actions[0].retryPolicy',
     ]);

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { error, show, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { parseDuration } from '../../core/duration.js';
 import type { Problem } from '../../core/problem.js';
 import { objectReferenceSchema } from '../../core/schema.js';
@@ -9,7 +9,7 @@ import { variableProblems } from '../../terraform/validate/spec-problems.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { renderString } from '../template/render.js';
 import { checkName } from '../validate/names.js';
-import { isTemplated, textsOf, trySample } from '../validate/sample.js';
+import { isTemplated, collectStrings, tryRenderSample } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
 import type { StepInput } from './step-input.js';
 
@@ -82,7 +82,7 @@ export const terraform = {
   },
   outputBytes: 1024 + MAX_OUTPUT_BYTES,
   check: checkTerraform,
-  step: stepOf,
+  step: buildStepInput,
   changesNothing: ({ runType }) => runType === 'plan_only',
   carriesSecret: ({ variables = [] }) => variables.some(({ sensitive }) => sensitive === true),
   summary: ({ workspaceRef, runType, isDestroy }) =>
@@ -111,7 +111,7 @@ function checkTargets({ targets = [] }: TerraformAction, path: string): Problem[
           error(
             `${path}.targets[${index}]`,
             'InvalidField',
-            `is ${show(target)}; must be the address of a resource or module, such as module.site`,
+            `is ${formatFieldValue(target)}; must be the address of a resource or module, such as module.site`,
           ),
         ],
   );
@@ -151,7 +151,9 @@ function checkVariable(
   }
   const where = `${path}.value`;
   const sample =
-    value === undefined ? { value } : trySample(where, textsOf(value), (scope) => renderString(value, scope));
+    value === undefined
+      ? { value }
+      : tryRenderSample(where, collectStrings(value), (scope) => renderString(value, scope));
   return 'problems' in sample ? [...problems, ...sample.problems] : problems;
 }
 
@@ -179,7 +181,7 @@ function checkStep(step: StepFields, path: string): Problem[] {
 }
 
 /** An absent timeout and `0s` both mean no limit. */
-function stepOf(_: TerraformAction, { timeout = '' }: StepFields): StepInput {
+function buildStepInput(_: TerraformAction, { timeout = '' }: StepFields): StepInput {
   const timeoutMs = parseDuration(timeout) || undefined;
   return { kind: 'terraform', ...(timeoutMs !== undefined && { timeoutMs }) };
 }

@@ -7,13 +7,13 @@ import type { ACTIONS, ActionType, ActivityType, StepType } from './table.js';
 
 type TraitsOf<Descriptor> = Descriptor extends { traits: infer Traits } ? Traits : never;
 /** Maps each type in a table that has traits to those traits. */
-export type Particular<Actions> = {
+export type ActionTraitsByType<Actions> = {
   readonly [Type in keyof Actions as Actions[Type] extends { traits: ActionTraits } ? Type : never]: TraitsOf<
     Actions[Type]
   >;
 };
 
-export const PARTICULAR: Particular<typeof ACTIONS> = {
+export const ACTION_TRAITS: ActionTraitsByType<typeof ACTIONS> = {
   HTTP: { noInverse: 'an HTTP action' },
   Job: { lingers: true },
   Wait: { isWait: true },
@@ -24,11 +24,11 @@ export const PARTICULAR: Particular<typeof ACTIONS> = {
   Relocate: { isWait: true, asksFirst: true },
 };
 
-const NONE: ActionTraits = {};
+const NO_TRAITS: ActionTraits = {};
 
 /** The traits of a type; empty for an unknown type. */
 export const traitsOf = (type: string): ActionTraits =>
-  Object.hasOwn(PARTICULAR, type) ? PARTICULAR[type as keyof typeof PARTICULAR] : NONE;
+  Object.hasOwn(ACTION_TRAITS, type) ? ACTION_TRAITS[type as keyof typeof ACTION_TRAITS] : NO_TRAITS;
 
 /** Whether workflow code runs actions of this type itself. */
 export const isStepType = (type: ActionType): type is StepType => traitsOf(type).isStep === true;

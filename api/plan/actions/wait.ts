@@ -6,8 +6,8 @@ import type { Problem } from '../../core/problem.js';
 import type { Scalar } from '../schema/common.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { findPlaceholders } from '../template/placeholders.js';
-import { renderKnown } from '../template/render-known.js';
-import { error, show, warning } from '../../core/fields.js';
+import { tryRenderWithParams } from '../template/render-known.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { checkName } from '../validate/names.js';
 import { isTemplated } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
@@ -79,9 +79,9 @@ export const wait = {
   targetable: true,
   check: checkWait,
   changesNothing: () => true,
-  step: timerOf,
+  step: buildTimerInput,
   checkFilledIn: checkDuration,
-  summary: summaryOf,
+  summary: summarizeWait,
 } as const satisfies ActionDescriptor<WaitAction>;
 
 /** Validates a Wait action: exactly one of `duration` and `for` is set, and the condition can be evaluated. */
@@ -103,12 +103,12 @@ function checkTimer(block: WaitAction, step: StepFields, path: string): Problem[
         error(
           `${path}.duration`,
           'InvalidField',
-          `is ${show(duration)}; a duration can only come from a parameter or an output`,
+          `is ${formatFieldValue(duration)}; a duration can only come from a parameter or an output`,
         ),
       );
     }
   } else if (ms === undefined || ms <= 0 || ms > MAX_WAIT_MS) {
-    const message = `is ${show(duration)}; must be a duration above 0 and at most 720h, such as 30s, 5m or 1h30m`;
+    const message = `is ${formatFieldValue(duration)}; must be a duration above 0 and at most 720h, such as 30s, 5m or 1h30m`;
     problems.push(error(`${path}.duration`, 'InvalidField', message));
   }
   for (const field of ['condition', 'jsonPath', 'value', 'failWhen'] as const) {
@@ -155,7 +155,9 @@ function checkObject(block: WaitAction, path: string): Problem[] {
   if (jsonPath !== undefined) {
     const read = readJsonPath(jsonPath);
     if (!read.ok)
-      problems.push(error(`${path}.jsonPath`, 'InvalidField', `is ${show(jsonPath)}; it ${read.problem}`));
+      problems.push(
+        error(`${path}.jsonPath`, 'InvalidField', `is ${formatFieldValue(jsonPath)}; it ${read.problem}`),
+      );
   } else if (value !== undefined) {
     problems.push(
       error(
@@ -169,25 +171,25 @@ function checkObject(block: WaitAction, path: string): Problem[] {
 }
 
 /** The timer's duration is known at compile time unless it uses outputs or the action has a `when`. */
-function timerOf(
+function buildTimerInput(
   { duration }: WaitAction,
   { when }: StepFields,
   params: Record<string, Scalar>,
 ): StepInput | undefined {
   if (duration === undefined) return undefined;
-  const ms = when === undefined ? parseDuration(renderKnown(duration, params) ?? '') : undefined;
+  const ms = when === undefined ? parseDuration(tryRenderWithParams(duration, params) ?? '') : undefined;
   return { kind: 'timer', ...(ms !== undefined && { ms }) };
 }
 
 /** A duration that comes from parameters must be valid once they are known. */
 function checkDuration({ duration }: WaitAction, params: Record<string, Scalar>, path: string): Problem[] {
-  const text = duration === undefined ? undefined : renderKnown(duration, params);
+  const text = duration === undefined ? undefined : tryRenderWithParams(duration, params);
   if (text === undefined || (parseDuration(text) ?? 0) > 0) return [];
   const message = `becomes "${text}" with these parameters; must be a duration above 0, such as 30s, 5m or 1h30m`;
   return [error(`${path}.duration`, 'InvalidField', message)];
 }
 
-function summaryOf({ duration, for: object, condition, jsonPath, value }: WaitAction): string {
+function summarizeWait({ duration, for: object, condition, jsonPath, value }: WaitAction): string {
   if (object === undefined) return `for ${duration ?? 'nothing'}`;
   const what = condition ?? `${jsonPath ?? ''}${value === undefined ? '' : ` is ${value}`}`;
   return `until ${object.kind} ${object.name}: ${what}`;

@@ -1,8 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { HOOK_TYPES, hookOf, runsIn, sequenceOf, topologicalOrder, waitsOf } from './hooks.js';
-import type { Ranked } from './hooks.js';
+import {
+  HOOK_TYPES,
+  hookOf,
+  hookRunsInMode,
+  sequentialOrder,
+  topologicalOrder,
+  resolveActionDependencies,
+} from './hooks.js';
+import type { HookOrderedNode } from './hooks.js';
 
-const item = (name: string, hook?: 'pre' | 'post', dependsOn?: string[]): Ranked => ({
+const item = (name: string, hook?: 'pre' | 'post', dependsOn?: string[]): HookOrderedNode => ({
   name,
   hook,
   dependsOn,
@@ -25,7 +32,7 @@ describe('hooks', () => {
   ])('run in mode %s: %s [S1.19]', (mode, expected) => {
     const running = HOOK_TYPES.filter((hookType) => {
       const hook = hookOf({ hookType });
-      return hook !== undefined && runsIn(hook, mode);
+      return hook !== undefined && hookRunsInMode(hook, mode);
     });
     expect(running).toEqual(expected);
   });
@@ -34,13 +41,13 @@ describe('hooks', () => {
 describe('order', () => {
   it('of a list is pre hooks, then regular actions, then post hooks', () => {
     const list = [item('after', 'post'), item('a'), item('first', 'pre'), item('b'), item('second', 'pre')];
-    expect(sequenceOf(list)).toEqual([2, 4, 1, 3, 0]);
-    expect(waitsOf(list)).toEqual({ graph: false, needs: [[3], [4], [], [1], [2]] });
+    expect(sequentialOrder(list)).toEqual([2, 4, 1, 3, 0]);
+    expect(resolveActionDependencies(list)).toEqual({ graph: false, needs: [[3], [4], [], [1], [2]] });
   });
 
   it('of a graph follows the dependencies', () => {
     const list = [item('z', undefined, ['y']), item('y'), item('hook', 'post')];
-    expect(waitsOf(list)).toEqual({ graph: true, needs: [[1], [], []] });
+    expect(resolveActionDependencies(list)).toEqual({ graph: true, needs: [[1], [], []] });
     expect(topologicalOrder(list)).toEqual([1, 2, 0]);
   });
 

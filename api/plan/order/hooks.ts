@@ -2,7 +2,7 @@
  * Modes and hooks (from later releases of bcs-drplan-controller): which actions run in each mode, and in what order.
  * Workflow code imports this module, so it must not load the schemas.
  */
-import { dependencies, isGraph } from '../../core/graph.js';
+import { resolveDependencies, isGraph } from '../../core/graph.js';
 import type { GraphNode } from '../../core/graph.js';
 
 /** Modes of an execution; a Revert has the mode Rollback. */
@@ -46,31 +46,31 @@ export const isRollbackHook = (item: { hookType?: string | undefined }): boolean
  * Whether a hook runs in a mode. If the execution sets no mode, Install and Upgrade hooks run, just as conditions on
  * `mode` are then true. Delete and Rollback hooks run only if their mode is set.
  */
-export function runsIn(hook: Hook, mode: string | undefined): boolean {
+export function hookRunsInMode(hook: Hook, mode: string | undefined): boolean {
   if (mode === undefined || mode === '') return hook.mode === 'Install' || hook.mode === 'Upgrade';
   return hook.mode === mode;
 }
 
 /** A graph node that may be a hook. */
-export interface Ranked extends GraphNode {
+export interface HookOrderedNode extends GraphNode {
   hook?: HookPosition | undefined;
 }
 
 /** 0 for pre hooks, 1 for regular actions, 2 for post hooks. */
-export function rankOf({ hook }: Pick<Ranked, 'hook'>): 0 | 1 | 2 {
+export function hookRankOf({ hook }: Pick<HookOrderedNode, 'hook'>): 0 | 1 | 2 {
   if (hook === 'pre') return 0;
   return hook === 'post' ? 2 : 1;
 }
 
 /** Indexes in the order in which a list without dependencies runs: pre hooks, regular actions, post hooks. */
-export function sequenceOf(items: readonly Pick<Ranked, 'hook'>[]): number[] {
+export function sequentialOrder(items: readonly Pick<HookOrderedNode, 'hook'>[]): number[] {
   return items
-    .map((item, index) => ({ index, rank: rankOf(item) }))
+    .map((item, index) => ({ index, rank: hookRankOf(item) }))
     .sort((a, b) => a.rank - b.rank || a.index - b.index)
     .map(({ index }) => index);
 }
 
-export interface Waits {
+export interface ActionDependencies {
   /** True if dependencies must succeed. In list order they only have to finish. */
   graph: boolean;
   /** For each action, the indexes of the actions that it waits for. */
@@ -80,13 +80,13 @@ export interface Waits {
 /**
  * Computes what each action of a workflow waits for: its dependencies in a graph, otherwise the preceding action. Hooks
  * also run first and last in a graph, but the caller must enforce that: an action may start only when all actions with
- * a lower {@link rankOf} have finished.
+ * a lower {@link hookRankOf} have finished.
  */
-export function waitsOf(items: readonly Ranked[]): Waits {
-  if (isGraph(items)) return { graph: true, needs: dependencies(items) };
+export function resolveActionDependencies(items: readonly HookOrderedNode[]): ActionDependencies {
+  if (isGraph(items)) return { graph: true, needs: resolveDependencies(items) };
   const needs = items.map((): number[] => []);
   let before: number | undefined;
-  for (const index of sequenceOf(items)) {
+  for (const index of sequentialOrder(items)) {
     if (before !== undefined) needs[index] = [before];
     before = index;
   }
@@ -94,10 +94,10 @@ export function waitsOf(items: readonly Ranked[]): Waits {
 }
 
 /** Indexes sorted so that each action follows its dependencies. Unconstrained actions keep their list order. */
-export function topologicalOrder(items: readonly Ranked[]): number[] {
-  const sequence = sequenceOf(items);
+export function topologicalOrder(items: readonly HookOrderedNode[]): number[] {
+  const sequence = sequentialOrder(items);
   if (!isGraph(items)) return sequence;
-  const needs = dependencies(items);
+  const needs = resolveDependencies(items);
   const done = new Set<number>();
   const order: number[] = [];
   for (let progress = true; progress;) {

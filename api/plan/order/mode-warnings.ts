@@ -14,20 +14,20 @@ export function modeWarnings(snapshot: Snapshot): Problem[] {
   if (operation === 'Revert') return [];
   const workflows = Object.entries(snapshot.workflows);
   if (mode === undefined) {
-    const asking = workflows.flatMap(([key, { spec }]) =>
+    const modeDependent = workflows.flatMap(([key, { spec }]) =>
       spec.actions
         .filter((action) => hookOf(action) !== undefined || readsMode(action.when ?? ''))
         .map((action) => `${key}: ${action.name}`),
     );
-    if (asking.length === 0) return [];
-    const message = `is not set, but is used by ${list(asking)}: conditions on mode are true, install and upgrade hooks run, delete and rollback hooks do not; set Install, Upgrade or Delete`;
+    if (modeDependent.length === 0) return [];
+    const message = `is not set, but is used by ${formatNames(modeDependent)}: conditions on mode are true, install and upgrade hooks run, delete and rollback hooks do not; set Install, Upgrade or Delete`;
     return [{ severity: 'warning', path: 'spec.mode', reason: 'ModeNotSet', message }];
   }
   const left = workflows.flatMap(([key, { skipped = [] }]) => skipped.map((name) => `${key}: ${name}`));
   if (left.length === 0) return [];
-  const message = `is Delete, which skips actions that it cannot reverse: ${list(left)}; add actions with when: mode == "delete", or revert the execution that ran them`;
+  const message = `is Delete, which skips actions that it cannot reverse: ${formatNames(left)}; add actions with when: mode == "delete", or revert the execution that ran them`;
   return [{ severity: 'warning', path: 'spec.mode', reason: 'NoDelete', message }];
 }
 
-const list = (names: readonly string[]): string =>
+const formatNames = (names: readonly string[]): string =>
   `${names.slice(0, MAX_NAMES).join(', ')}${names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : ''}`;

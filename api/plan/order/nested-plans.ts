@@ -7,7 +7,7 @@ import { planSpecSchema } from '../schema/plan.js';
 import type { Action, DRPlan, DRPlanSpec, DRWorkflowSpec, Scalar } from '../types.js';
 
 /** An action that runs another plan. */
-export interface NestedUse {
+export interface NestedPlanUse {
   /** Name of the nested plan, in the parent plan's namespace. */
   name: string;
   /** True if the name is the same for every execution. */
@@ -27,19 +27,19 @@ export const nestsPlans = (actions: readonly Action[]): boolean =>
  * Finds the nested plans that can be determined before an execution exists. Names that use outputs or parameters
  * without a value are omitted. Returns nothing for a plan whose spec does not parse.
  */
-export function nestedPlans(plan: DRPlan, lookup: WorkflowSpecLookup): NestedUse[] {
+export function findNestedPlans(plan: DRPlan, lookup: WorkflowSpecLookup): NestedPlanUse[] {
   const { name, namespace = 'default' } = plan.metadata;
   const read = planSpecSchema.safeParse(plan.spec);
-  return read.success ? nestedPlansOf({ name, namespace, spec: read.data }, lookup) : [];
+  return read.success ? findNestedPlansInSpec({ name, namespace, spec: read.data }, lookup) : [];
 }
 
-/** Like {@link nestedPlans}, for a spec that is already parsed. */
-export function nestedPlansOf(
+/** Like {@link findNestedPlans}, for a spec that is already parsed. */
+export function findNestedPlansInSpec(
   { name: planName, namespace, spec }: { name: string; namespace: string; spec: DRPlanSpec },
   lookup: WorkflowSpecLookup,
-): NestedUse[] {
+): NestedPlanUse[] {
   return spec.stages.flatMap(({ workflows }, stage) =>
-    workflows.flatMap(({ workflowRef, params }, use): NestedUse[] => {
+    workflows.flatMap(({ workflowRef, params }, use): NestedPlanUse[] => {
       const at = workflowRef.namespace || namespace;
       const workflow = lookup(at, workflowRef.name);
       if (workflow === undefined || !nestsPlans(workflow.actions)) return [];
@@ -55,7 +55,7 @@ export function nestedPlansOf(
       return workflow.actions
         .flatMap((action, index) => planStepsOf(action, `${inside}[${index}]`))
         .flatMap(({ name: text, path }) => {
-          const name = rendered(text, planName, values);
+          const name = tryRenderPlanName(text, planName, values);
           return name === undefined || name === '' ? [] : [{ name, fixed: isFixed(text), path }];
         });
     }),
@@ -74,7 +74,11 @@ function planStepsOf(action: Action, path: string): { name: string; path: string
   );
 }
 
-function rendered(text: string, planName: string, params: Record<string, Scalar>): string | undefined {
+function tryRenderPlanName(
+  text: string,
+  planName: string,
+  params: Record<string, Scalar>,
+): string | undefined {
   const known = findPlaceholders(text).placeholders.every(
     ({ reference }) =>
       reference.kind === 'param' || (reference.kind === 'builtIn' && reference.name === 'planName'),

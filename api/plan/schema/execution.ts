@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { ActionDescriptor } from '../actions/descriptor.js';
-import { descriptorOf, typesWhere } from '../actions/table.js';
+import { descriptorOf, filterActionTypes } from '../actions/table.js';
 import type { ACTIONS, ActionType } from '../actions/table.js';
 import { MODES } from '../order/hooks.js';
 import { cel, conditionsSchema, objectReferenceSchema, time } from '../../core/schema.js';
@@ -85,20 +85,23 @@ const priorRefSchema = z
  * Collects the type-specific outputs. Callers keep the established CRD order: object references first, outputs of step
  * types last.
  */
-const ownOutputs = (is: (descriptor: ActionDescriptor) => boolean): OwnOutputs =>
-  Object.assign({}, ...typesWhere(is).map((type) => descriptorOf(type).outputs)) as OwnOutputs;
+const typeSpecificOutputs = (predicate: (descriptor: ActionDescriptor) => boolean): TypeSpecificOutputs =>
+  Object.assign(
+    {},
+    ...filterActionTypes(predicate).map((type) => descriptorOf(type).outputs),
+  ) as TypeSpecificOutputs;
 type OutputsOf<D> = D extends { outputs: infer Outputs } ? Outputs : never;
 type EachOutputs = OutputsOf<(typeof ACTIONS)[ActionType]>;
 type NameIn<Outputs> = Outputs extends unknown ? keyof Outputs : never;
-type OwnOutputs = {
+type TypeSpecificOutputs = {
   [Name in NameIn<EachOutputs>]: Extract<EachOutputs, Record<Name, unknown>>[Name];
 };
 const isStep = ({ traits }: ActionDescriptor): boolean => traits?.isStep === true;
 
 export const actionOutputsSchema = z
   .object({
-    ...ownOutputs(({ creates }) => creates === true),
-    ...ownOutputs((descriptor) => descriptor.creates !== true && !isStep(descriptor)),
+    ...typeSpecificOutputs(({ creates }) => creates === true),
+    ...typeSpecificOutputs((descriptor) => descriptor.creates !== true && !isStep(descriptor)),
     created: z
       .array(objectReferenceSchema)
       .max(256)
@@ -111,7 +114,7 @@ export const actionOutputsSchema = z
       .describe(
         'Member clusters (namespace/name) and pods (`pod namespace/name on node`) where deleted workloads may still be running.',
       ),
-    ...ownOutputs(isStep),
+    ...typeSpecificOutputs(isStep),
     priorRef: priorRefSchema.optional(),
   })
   .describe('Outputs of an action.');

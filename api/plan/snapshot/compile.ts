@@ -6,14 +6,14 @@ import {
   blockOf,
   needsCapture,
   operationOf,
-  perClusterOf,
-  retryOf,
+  resolvePerClusterOptions,
+  resolveRetryPolicy,
   rollbackOf,
   timeoutOf,
 } from '../actions/action-defaults.js';
 import { descriptorOf, isActionType } from '../actions/table.js';
 import { parseDuration } from '../../core/duration.js';
-import { hookOf, modeText, runsIn } from '../order/hooks.js';
+import { hookOf, modeText, hookRunsInMode } from '../order/hooks.js';
 import type { MergedParameters } from '../template/parameters.js';
 import { MAX_INLINE_BYTES, limitBodies } from './inline-bodies.js';
 import { MAX_ACTIONS } from './parts.js';
@@ -21,17 +21,17 @@ import { dedupeProblems, errorsOf } from '../../core/problem.js';
 import type { Problem } from '../../core/problem.js';
 import {
   checkOutputs,
-  mentionsOf,
-  outputsUsed,
-  readsOf,
+  collectActionReferences,
+  listLegacyUses,
+  computeActionReads,
   rollbackTypeOf,
-  valuesUsed,
-  whenMention,
+  pickUsedParameters,
+  collectWhenReferences,
 } from '../template/references.js';
-import type { Mention } from '../template/references.js';
+import type { FieldReferences } from '../template/references.js';
 import { RenderError, renderString } from '../template/render.js';
 import type { ActionBody, ActionInput, StageInput, WorkflowInput } from './run.js';
-import { bodyOf, parametersAt, stageParameters, workflowAt, workflowKey } from './snapshot.js';
+import { buildActionBody, parametersAt, mergeStageParameters, workflowAt, workflowKey } from './snapshot.js';
 import type { Snapshot } from './snapshot.js';
 import type { Action, ActionType, Scalar, Stage } from '../types.js';
 
@@ -101,7 +101,7 @@ function compileWhen(
   path: string,
   problems: Problem[],
 ): Pick<StageInput, 'when' | 'whenParams' | 'whenReads'> {
-  const mention = whenMention(when, path);
+  const mention = collectWhenReferences(when, path);
   const { phases, dynamic } = mention;
   return {
     when,
@@ -113,10 +113,14 @@ function compileWhen(
   };
 }
 
-function whenParams(snapshot: Snapshot, mention: Mention, problems: Problem[]): Record<string, Scalar> {
-  const merged = stageParameters(snapshot);
-  problems.push(...merged.problems, ...undefinedParams(mention, merged, new Set()));
-  return valuesUsed([mention], merged.values);
+function whenParams(
+  snapshot: Snapshot,
+  mention: FieldReferences,
+  problems: Problem[],
+): Record<string, Scalar> {
+  const merged = mergeStageParameters(snapshot);
+  problems.push(...merged.problems, ...checkParamsDefined(mention, merged, new Set()));
+  return pickUsedParameters([mention], merged.values);
 }
 
 function compileUse(
@@ -140,15 +144,15 @@ function compileUse(
   const merged = parametersAt(snapshot, { stage, workflow });
   const { actions, parameters = [] } = found.spec;
   const where = `${path}.workflowRef(${workflowKey(ref)}).spec.actions`;
-  const mentions = actions.map((action, index) => mentionsOf(action, `${where}[${index}]`));
+  const mentions = actions.map((action, index) => collectActionReferences(action, `${where}[${index}]`));
   const declared = new Set(parameters.map((parameter) => parameter.name));
-  const skips = actions.map((action) => skipOf(action, snapshot, found.skipped ?? []));
+  const skips = actions.map((action) => findSkipReason(action, snapshot, found.skipped ?? []));
   // Actions that Delete mode skips do not need their parameters or outputs to exist.
   const isLeftOut = (index: number): boolean => skips[index]?.reason === 'NoDelete';
   const needed = mentions.map((places, index) => (isLeftOut(index) ? [] : places));
   problems.push(...merged.problems, ...checkOutputs(actions, needed));
   for (const mention of needed.flat()) {
-    problems.push(...mention.problems, ...undefinedParams(mention, merged, declared));
+    problems.push(...mention.problems, ...checkParamsDefined(mention, merged, declared));
   }
   return [
     {
@@ -156,7 +160,7 @@ function compileUse(
       failurePolicy: found.spec.failurePolicy ?? 'FailFast',
       actions: actions.flatMap((action, index): ActionInput[] => {
         if (!isActionType(action.type)) {
-          problems.push(unknownType(action, `${where}[${index}].type`));
+          problems.push(unknownTypeProblem(action, `${where}[${index}].type`));
           return [];
         }
         const own = mentions[index] ?? [];
@@ -164,13 +168,13 @@ function compileUse(
           const at = `${where}[${index}]`;
           problems.push(
             ...checkOperation(action, action.type, snapshot, merged.values, at),
-            ...checkFilledIn(action, action.type, merged.values, at),
+            ...checkBlockWithParams(action, action.type, merged.values, at),
           );
         }
-        const reads = readsOf(own, action);
-        const uses = outputsUsed(reads, action, actions);
+        const reads = computeActionReads(own, action);
+        const uses = listLegacyUses(reads, action, actions);
         const used = { ...(uses !== undefined && { uses }), ...reads };
-        const body = bodyOf(snapshot, { stage, workflow }, action, merged.values, own);
+        const body = buildActionBody(snapshot, { stage, workflow }, action, merged.values, own);
         const compiled = compileAction(action, action.type, used, body);
         const skip = skips[index];
         return [{ ...compiled, ...(skip !== undefined && { skip }) }];
@@ -180,9 +184,9 @@ function compileUse(
 }
 
 /** Returns the reason why an action is skipped in the run's mode, or undefined if it runs. */
-function skipOf(action: Action, { mode }: Snapshot, leftOut: readonly string[]): ActionInput['skip'] {
+function findSkipReason(action: Action, { mode }: Snapshot, leftOut: readonly string[]): ActionInput['skip'] {
   const hook = hookOf(action);
-  if (hook !== undefined && !runsIn(hook, mode)) {
+  if (hook !== undefined && !hookRunsInMode(hook, mode)) {
     const now = mode === undefined ? 'the execution sets no mode' : `the mode is ${mode}`;
     return { reason: 'OtherMode', message: `this is a ${action.hookType} hook, but ${now}` };
   }
@@ -193,8 +197,8 @@ function skipOf(action: Action, { mode }: Snapshot, leftOut: readonly string[]):
   };
 }
 
-function undefinedParams(
-  mention: Mention,
+function checkParamsDefined(
+  mention: FieldReferences,
   { values, pending }: MergedParameters,
   declared: ReadonlySet<string>,
 ): Problem[] {
@@ -210,7 +214,7 @@ function undefinedParams(
     }));
 }
 
-function unknownType(action: Action, path: string): Problem {
+function unknownTypeProblem(action: Action, path: string): Problem {
   return {
     severity: 'error',
     path,
@@ -245,7 +249,7 @@ function checkOperation(
 }
 
 /** Runs the type's own validation of the block with the run's parameter values. */
-function checkFilledIn(
+function checkBlockWithParams(
   action: Action,
   type: ActionType,
   values: Record<string, Scalar>,
@@ -294,7 +298,7 @@ function compileAction(
     dependsOn: action.dependsOn ?? [],
     timeoutMs: timeoutOf(action),
     ...(totalTimeoutMs !== undefined && { totalTimeoutMs }),
-    retry: retryOf(action, type),
+    retry: resolveRetryPolicy(action, type),
     capture: needsCapture(action),
     interruptible: action.interruptible ?? true,
     ...compileSite(action),
@@ -323,7 +327,7 @@ function compileRollback(action: Action, params: Record<string, Scalar>): Pick<A
       type,
       timeoutMs: timeoutOf(rollback),
       ...(totalTimeoutMs !== undefined && { totalTimeoutMs }),
-      retry: retryOf(rollback, type),
+      retry: resolveRetryPolicy(rollback, type),
       ...compileSite(rollback),
       ...compileStep(rollback, type, params),
     },
@@ -349,7 +353,7 @@ function compileStep(
   const descriptor = descriptorOf(type);
   const block = blockOf(action);
   const step = block === undefined ? undefined : descriptor.step?.(block, action, params);
-  const perCluster = perClusterOf(action);
+  const perCluster = resolvePerClusterOptions(action);
   return {
     ...(step !== undefined && { step }),
     ...(perCluster !== undefined && { perCluster }),

@@ -4,7 +4,7 @@ import { workflowAt, workflowKey } from './snapshot.js';
 import type { Snapshot } from './snapshot.js';
 
 /** The fields of a task that describe other actions, as they are sent. */
-interface Carried {
+interface TaskWithPhases {
   at: ActionAddress;
   outputs: OutputViews;
   phases: Record<string, string>;
@@ -17,7 +17,7 @@ interface Carried {
  *
  * @throws Error if the snapshot does not belong to the task's run
  */
-export function withNamedPhases<T extends Carried>(task: T, snapshot: Snapshot): T {
+export function withNamedPhases<T extends TaskWithPhases>(task: T, snapshot: Snapshot): T {
   const { at, packedPhases } = task;
   if (packedPhases === undefined) return task;
   const ref = workflowAt(snapshot, at);

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { arePacked, packPhases, unpackPhases } from './packed-phases.js';
+import { shouldPackPhases, packPhases, unpackPhases } from './packed-phases.js';
 
 const PHASES = ['Pending', 'Running', 'Succeeded', 'Failed', 'Skipped'];
 const namesOf = (count: number): string[] => Array.from({ length: count }, (_, index) => `a-${index}`);
@@ -40,8 +40,10 @@ describe('packed phases', () => {
   );
 
   it('are used only when the names would take too much space', () => {
-    expect(arePacked(namesOf(20))).toBe(false);
-    expect(arePacked(namesOf(100))).toBe(true);
-    expect(arePacked(Array.from({ length: 12 }, (_, index) => `${'n'.repeat(90)}${index}`))).toBe(true);
+    expect(shouldPackPhases(namesOf(20))).toBe(false);
+    expect(shouldPackPhases(namesOf(100))).toBe(true);
+    expect(shouldPackPhases(Array.from({ length: 12 }, (_, index) => `${'n'.repeat(90)}${index}`))).toBe(
+      true,
+    );
   });
 });

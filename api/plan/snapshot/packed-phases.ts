@@ -14,13 +14,13 @@ const PHASES = new Map([...LETTERS].map(([phase, letter]) => [letter, phase]));
 const RUN = /([A-Z]|"(?:[^"\\]|\\.)*")(\d*)/y;
 
 /** Up to this many characters, names and phases are sent unpacked, which saves looking up the names. */
-const PLAIN_CHARACTERS = 1024;
+const MAX_UNPACKED_CHARACTERS = 1024;
 /** Characters per entry in addition to the name: the phase, quotes and a comma. */
-const PLAIN_EACH = 16;
+const ENTRY_OVERHEAD = 16;
 
 /** Whether the phases for these names are sent by position instead of by name. */
-export const arePacked = (names: readonly string[]): boolean =>
-  names.reduce((sum, name) => sum + name.length + PLAIN_EACH, 0) > PLAIN_CHARACTERS;
+export const shouldPackPhases = (names: readonly string[]): boolean =>
+  names.reduce((sum, name) => sum + name.length + ENTRY_OVERHEAD, 0) > MAX_UNPACKED_CHARACTERS;
 
 /** Run-length encodes phases by position: `S1200R1P799`. */
 export function packPhases(phases: readonly string[]): string {
@@ -44,16 +44,16 @@ export function packPhases(phases: readonly string[]): string {
  */
 export function unpackPhases(packed: string, names: readonly string[]): Record<string, string> {
   const phases: [string, string][] = [];
-  const wrong = (): Error =>
+  const mismatchError = (): Error =>
     new Error(`packed phases ${JSON.stringify(packed.slice(0, 80))} do not match ${names.length} names`);
   RUN.lastIndex = 0;
   while (RUN.lastIndex < packed.length) {
     const [, letter = '', count = ''] = RUN.exec(packed) ?? [];
     const phase = letter.startsWith('"') ? (JSON.parse(letter) as string) : PHASES.get(letter);
     const length = count === '' ? 1 : Number(count);
-    if (phase === undefined || length === 0 || phases.length + length > names.length) throw wrong();
+    if (phase === undefined || length === 0 || phases.length + length > names.length) throw mismatchError();
     for (let left = length; left > 0; left -= 1) phases.push([names[phases.length] ?? '', phase]);
   }
-  if (phases.length !== names.length) throw wrong();
+  if (phases.length !== names.length) throw mismatchError();
   return Object.fromEntries(phases);
 }

@@ -10,7 +10,7 @@ export const countActions = (stages: readonly Pick<StageInput, 'workflows'>[]): 
   stages.flatMap(({ workflows }) => workflows).flatMap(({ actions }) => actions).length;
 
 /** The number of extra actions that the clusters discovered so far add to the count. */
-export function addedByClusters(stages: readonly StageStatus[]): number {
+export function countExtraClusterActions(stages: readonly StageStatus[]): number {
   let added = 0;
   for (const stage of stages) {
     for (const workflow of stage.workflowExecutions ?? []) {

@@ -13,8 +13,8 @@ import { managerDigest } from '../naming.js';
 import { mergeParameters } from '../template/parameters.js';
 import type { MergedParameters } from '../template/parameters.js';
 import type { Problem } from '../../core/problem.js';
-import { mentionsOf, valuesUsed } from '../template/references.js';
-import type { Mention } from '../template/references.js';
+import { collectActionReferences, pickUsedParameters } from '../template/references.js';
+import type { FieldReferences } from '../template/references.js';
 import type { ActionAddress, ActionBody } from './run.js';
 import type {
   Action,
@@ -103,7 +103,7 @@ export function takeSnapshot(input: {
         workflows[key] = {
           uid: found.metadata.uid ?? '',
           generation: found.metadata.generation ?? 0,
-          ...(execution.spec.mode === 'Delete' ? deletingOf(found.spec) : { spec: found.spec }),
+          ...(execution.spec.mode === 'Delete' ? specForDeleteMode(found.spec) : { spec: found.spec }),
         };
       }
     }
@@ -129,7 +129,7 @@ export function takeSnapshot(input: {
   return { snapshot, missing: [...missing] };
 }
 
-function deletingOf(spec: DRWorkflowSpec): Pick<WorkflowSnapshot, 'spec' | 'skipped'> {
+function specForDeleteMode(spec: DRWorkflowSpec): Pick<WorkflowSnapshot, 'spec' | 'skipped'> {
   const derived = deriveDeletion(spec);
   if (derived === undefined) return { spec };
   return derived.skipped.length > 0 ? derived : { spec: derived.spec };
@@ -245,22 +245,22 @@ export function parametersAt(snapshot: Snapshot, at: { stage: number; workflow: 
 }
 
 /** Builds an action's body: the action plus the parameters that it, its `when` or its custom rollback uses. */
-export function bodyOf(
+export function buildActionBody(
   snapshot: Snapshot,
   at: { stage: number; workflow: number },
   action: Action,
   values: Readonly<Record<string, Scalar>>,
-  mentions: readonly Mention[] = mentionsOf(action, ''),
+  mentions: readonly FieldReferences[] = collectActionReferences(action, ''),
 ): ActionBody {
   return {
     action,
-    params: valuesUsed(mentions, values),
+    params: pickUsedParameters(mentions, values),
     ...(managesFields(action) && { manager: managerAt(snapshot, at, action.name) }),
   };
 }
 
 /** Merges the parameters available to stage conditions: the plan's and the execution's. */
-export const stageParameters = (snapshot: Snapshot): MergedParameters =>
+export const mergeStageParameters = (snapshot: Snapshot): MergedParameters =>
   mergeParameters(
     { workflow: [], plan: snapshot.plan.spec.globalParams ?? [], execution: snapshot.params },
     { at: 'start', paths: { plan: 'plan.spec.globalParams', execution: 'execution.spec.params' } },
@@ -303,5 +303,5 @@ export function resolveBody(snapshot: Snapshot, at: ActionAddress): ActionBody {
       `snapshot of plan "${snapshot.plan.name}" has no action at ${at.stage}/${at.workflow}/${at.action}`,
     );
   }
-  return bodyOf(snapshot, at, action, parametersAt(snapshot, at).values);
+  return buildActionBody(snapshot, at, action, parametersAt(snapshot, at).values);
 }

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withNamedPhases } from './named-phases.js';
-import { mentionsOf, outputsUsed, readsOf } from '../template/references.js';
+import { collectActionReferences, listLegacyUses, computeActionReads } from '../template/references.js';
 import { RenderError, renderString } from '../template/render.js';
 import type { ActionInput } from './run.js';
 import type { Snapshot } from './snapshot.js';
 import type { Action, ActionStatus } from '../types.js';
-import { readsAny, stageViewsOf, undoViewsOf, viewsOf } from './views.js';
+import { readsAnyAction, buildStageViews, buildUndoViews, buildForwardViews } from './views.js';
 import { evaluateWhen } from '../when/when.js';
 
 const ref = (name: string) => ({
@@ -18,18 +18,18 @@ const ref = (name: string) => ({
 });
 const refs = Array.from({ length: 250 }, (_, index) => ref(`made-${index}`));
 
-const many: ActionStatus = {
+const manyObjectsStatus: ActionStatus = {
   name: 'many',
   phase: 'Succeeded',
   outputs: { resourceRefs: refs, created: refs },
 };
-const asked: ActionStatus = {
+const httpStatus: ActionStatus = {
   name: 'asked',
   phase: 'Succeeded',
   outputs: { httpResponse: { statusCode: 200, body: 'yes' } },
 };
-const later: ActionStatus = { name: 'later', phase: 'Pending' };
-const STATUSES = [many, asked, later];
+const pendingStatus: ActionStatus = { name: 'later', phase: 'Pending' };
+const STATUSES = [manyObjectsStatus, httpStatus, pendingStatus];
 
 const http = (name: string, more: Partial<Action> = {}): Action => ({
   name,
@@ -39,9 +39,9 @@ const http = (name: string, more: Partial<Action> = {}): Action => ({
 });
 /** Returns the outputs and phases that an action reads, as the compiler computes them. */
 const readsIn = (action: Action): Pick<ActionInput, 'reads' | 'undoReads' | 'rollback'> =>
-  readsOf(mentionsOf(action, ''), action);
-const seen = (action: Action, statuses: readonly ActionStatus[] = STATUSES, self = -1) =>
-  viewsOf(readsIn(action), statuses, self);
+  computeActionReads(collectActionReferences(action, ''), action);
+const viewsFor = (action: Action, statuses: readonly ActionStatus[] = STATUSES, self = -1) =>
+  buildForwardViews(readsIn(action), statuses, self);
 
 describe('a task carries [S6.10]', () => {
   it.each<[string, Partial<Action>, object]>([
@@ -100,7 +100,7 @@ describe('a task carries [S6.10]', () => {
       },
     ],
   ])('%s', (_, more, views) => {
-    expect(seen(http('reader', more))).toEqual(views);
+    expect(viewsFor(http('reader', more))).toEqual(views);
   });
 
   it("the action's own status only for its rollback", () => {
@@ -108,8 +108,8 @@ describe('a task carries [S6.10]', () => {
       when: 'phases.all(n, phases[n] == "Succeeded")',
       rollback: { type: 'HTTP', http: { url: 'https://x/{{ .outputs.asked.httpResponse.body }}' } },
     });
-    expect(Object.keys(seen(action, STATUSES, 1).phases)).toEqual(['many', 'later']);
-    expect(undoViewsOf(readsIn(action), STATUSES, 1)).toEqual({
+    expect(Object.keys(viewsFor(action, STATUSES, 1).phases)).toEqual(['many', 'later']);
+    expect(buildUndoViews(readsIn(action), STATUSES, 1)).toEqual({
       outputs: { asked: { phase: 'Succeeded', httpResponse: { body: 'yes' } } },
       phases: {},
     });
@@ -125,18 +125,18 @@ describe('a task carries [S6.10]', () => {
         manifest: 'metadata: {name: "{{ .outputs.asked.httpResponse.body }}"}',
       },
     };
-    expect(undoViewsOf(readsIn(action), STATUSES, 2).outputs).toEqual({
+    expect(buildUndoViews(readsIn(action), STATUSES, 2).outputs).toEqual({
       asked: { phase: 'Succeeded', httpResponse: { body: 'yes' } },
     });
   });
 
   it('for a run started by an earlier release, all outputs of the referenced actions', () => {
-    expect(viewsOf({ uses: ['asked'] }, STATUSES, 0)).toEqual({
-      outputs: { asked: { phase: 'Succeeded', ...asked.outputs } },
+    expect(buildForwardViews({ uses: ['asked'] }, STATUSES, 0)).toEqual({
+      outputs: { asked: { phase: 'Succeeded', ...httpStatus.outputs } },
       phases: { asked: 'Succeeded' },
     });
     const rollback = { type: 'HTTP' as const, timeoutMs: 1, retry: {} as never };
-    expect(Object.keys(undoViewsOf({ uses: ['asked'], rollback }, STATUSES, 0).outputs)).toEqual([
+    expect(Object.keys(buildUndoViews({ uses: ['asked'], rollback }, STATUSES, 0).outputs)).toEqual([
       'many',
       'asked',
     ]);
@@ -146,7 +146,7 @@ describe('a task carries [S6.10]', () => {
     const action = http('reader', { http: { url: '{{ .outputs.asked.httpResponse.stat }}' } });
     const scope = { params: {}, planName: '', executionName: '', operation: '' };
     const render = (): string =>
-      renderString(action.http?.url ?? '', { ...scope, outputs: seen(action).outputs });
+      renderString(action.http?.url ?? '', { ...scope, outputs: viewsFor(action).outputs });
     expect(render).toThrow(RenderError);
     expect(render).toThrow('has no output "httpResponse.stat"; it has phase, httpResponse');
   });
@@ -166,7 +166,7 @@ describe('with many actions or stages', () => {
       name,
       phase: index < 1200 ? 'Succeeded' : index === 1200 ? 'Running' : 'Pending',
     }));
-    const carried = seen(action('action-1200'), statuses, 1200);
+    const carried = viewsFor(action('action-1200'), statuses, 1200);
     expect(carried).toEqual({ outputs: {}, phases: {}, packedPhases: 'S1200RP799' });
     const at = { stage: 0, workflow: 0, action: 1200 };
     const { phases, outputs } = withNamedPhases({ at, ...carried }, snapshot);
@@ -178,8 +178,8 @@ describe('with many actions or stages', () => {
 
   it('actions do not list each other, so workers of an earlier release leave the task to a current worker', () => {
     const actions = names.map(action);
-    expect(outputsUsed(readsIn(actions[3]!), actions[3]!, actions)).toBeUndefined();
-    expect(outputsUsed(readsIn(actions[3]!), actions[3]!, actions.slice(0, 4))).toEqual(names.slice(0, 3));
+    expect(listLegacyUses(readsIn(actions[3]!), actions[3]!, actions)).toBeUndefined();
+    expect(listLegacyUses(readsIn(actions[3]!), actions[3]!, actions.slice(0, 4))).toEqual(names.slice(0, 3));
   });
 
   it('stage phases are also sent by position', () => {
@@ -188,26 +188,26 @@ describe('with many actions or stages', () => {
       phase: 'Succeeded',
     }));
     const when = 'phases.all(n, phases[n] == "Succeeded")';
-    expect(stageViewsOf({ when, whenReads: { every: [] } }, stages)).toEqual({
+    expect(buildStageViews({ when, whenReads: { every: [] } }, stages)).toEqual({
       phases: {},
       packedPhases: 'S200',
     });
-    expect(stageViewsOf({ when, whenReads: { phases: ['stage-7'] } }, stages)).toEqual({
+    expect(buildStageViews({ when, whenReads: { phases: ['stage-7'] } }, stages)).toEqual({
       phases: { 'stage-7': 'Succeeded' },
     });
-    expect(stageViewsOf({}, stages)).toEqual({ phases: {} });
-    expect(Object.keys(stageViewsOf({ when }, stages).phases)).toHaveLength(200);
+    expect(buildStageViews({}, stages)).toEqual({ phases: {} });
+    expect(Object.keys(buildStageViews({ when }, stages).phases)).toHaveLength(200);
   });
 });
 
-it('readsAny detects whether an action reads any action in a batch', () => {
+it('readsAnyAction detects whether an action reads any action in a batch', () => {
   const reader = readsIn(http('r', { when: 'phases.a == "Succeeded" && outputs.b.phase == "Failed"' }));
-  expect(readsAny(reader, new Set(['a']))).toBe(true);
-  expect(readsAny(reader, new Set(['b']))).toBe(true);
-  expect(readsAny(reader, new Set(['c']))).toBe(false);
+  expect(readsAnyAction(reader, new Set(['a']))).toBe(true);
+  expect(readsAnyAction(reader, new Set(['b']))).toBe(true);
+  expect(readsAnyAction(reader, new Set(['c']))).toBe(false);
   const every = readsIn(http('r', { when: 'phases.exists(n, phases[n] == "Failed")' }));
-  expect([readsAny(every, new Set(['c'])), readsAny(every, new Set())]).toEqual([true, false]);
-  expect(readsAny({ uses: ['c'] }, new Set(['c']))).toBe(true);
+  expect([readsAnyAction(every, new Set(['c'])), readsAnyAction(every, new Set())]).toEqual([true, false]);
+  expect(readsAnyAction({ uses: ['c'] }, new Set(['c']))).toBe(true);
 });
 
 describe('a condition', () => {
@@ -269,10 +269,10 @@ describe('a condition', () => {
           const { phase, outputs: put } = one;
           return { name: 'abc'[index] ?? '', phase, ...(put && { outputs: put }) };
         });
-        const carried = JSON.parse(JSON.stringify(seen(http('r', { when }), statuses))) as ReturnType<
-          typeof seen
+        const carried = JSON.parse(JSON.stringify(viewsFor(http('r', { when }), statuses))) as ReturnType<
+          typeof viewsFor
         >;
-        const all = viewsOf({ uses: ['a', 'b', 'c'] }, statuses, -1);
+        const all = buildForwardViews({ uses: ['a', 'b', 'c'] }, statuses, -1);
         const [part, whole] = [carried, all].map((views) => evaluateWhen(when, { ...scope, ...views }));
         if ('value' in whole!) expect(part, when).toEqual(whole);
         else expect(part, when).toHaveProperty('error');

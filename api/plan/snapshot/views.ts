@@ -1,5 +1,5 @@
 /** Builds a task's view of the other actions, which contains only the data that the task reads. */
-import { arePacked, packPhases } from './packed-phases.js';
+import { shouldPackPhases, packPhases } from './packed-phases.js';
 import type { ActionInput, OutputViews, Reads, StageInput } from './run.js';
 import type { ActionStatus, StageStatus } from '../types.js';
 
@@ -20,34 +20,36 @@ export interface Views {
  *
  * @param actions the statuses of the workflow's actions, by position
  */
-export function viewsOf(
+export function buildForwardViews(
   input: Pick<ActionInput, 'uses' | 'reads' | 'undoReads'>,
   actions: readonly ActionStatus[],
   self: number,
 ): Views {
-  return isEarlier(input) ? wholeViews(input.uses ?? [], actions) : viewsFor(input.reads, actions, self);
+  return isLegacyInput(input)
+    ? buildFullViews(input.uses ?? [], actions)
+    : buildViewsForReads(input.reads, actions, self);
 }
 
 /** Builds the view for undoing an action. A custom rollback may also read the action's own outputs. */
-export function undoViewsOf(
+export function buildUndoViews(
   input: Pick<ActionInput, 'uses' | 'reads' | 'undoReads' | 'rollback'>,
   actions: readonly ActionStatus[],
   self: number,
 ): Views {
-  if (!isEarlier(input)) return viewsFor(input.undoReads, actions);
-  const own = actions[self]?.name;
-  const names = input.rollback === undefined || own === undefined ? [] : [own];
-  return wholeViews([...(input.uses ?? []), ...names], actions);
+  if (!isLegacyInput(input)) return buildViewsForReads(input.undoReads, actions);
+  const ownName = actions[self]?.name;
+  const names = input.rollback === undefined || ownName === undefined ? [] : [ownName];
+  return buildFullViews([...(input.uses ?? []), ...names], actions);
 }
 
 /** Builds the view that a stage's condition has of the plan's stages. */
-export function stageViewsOf(
+export function buildStageViews(
   { when, whenReads }: Pick<StageInput, 'when' | 'whenReads'>,
   stages: readonly StageStatus[],
 ): Pick<Views, 'phases' | 'packedPhases'> {
   if (when === undefined) return { phases: {} };
   const isEvery = whenReads === undefined || whenReads.every !== undefined;
-  if (isEvery && arePacked(stages.map(({ name }) => name)) && whenReads !== undefined) {
+  if (isEvery && shouldPackPhases(stages.map(({ name }) => name)) && whenReads !== undefined) {
     return { phases: {}, packedPhases: packPhases(stages.map(({ phase }) => phase)) };
   }
   const seen = stages.filter(({ name }) => isEvery || whenReads?.phases?.includes(name) === true);
@@ -55,37 +57,41 @@ export function stageViewsOf(
 }
 
 /** Whether an action reads any of the named actions when it runs. */
-export function readsAny(
+export function readsAnyAction(
   input: Pick<ActionInput, 'uses' | 'reads' | 'undoReads'>,
   names: ReadonlySet<string>,
 ): boolean {
   const { reads, uses = [] } = input;
-  if (isEarlier(input)) return uses.some((name) => names.has(name));
+  if (isLegacyInput(input)) return uses.some((name) => names.has(name));
   if (reads?.every !== undefined) return names.size > 0;
   return [...Object.keys(reads?.outputs ?? {}), ...(reads?.phases ?? [])].some((name) => names.has(name));
 }
 
 /** Runs started by earlier releases list the actions that they read (`uses`), but not the fields. */
-const isEarlier = ({ reads, undoReads }: Pick<ActionInput, 'reads' | 'undoReads'>): boolean =>
+const isLegacyInput = ({ reads, undoReads }: Pick<ActionInput, 'reads' | 'undoReads'>): boolean =>
   reads === undefined && undoReads === undefined;
 
-function viewsFor(reads: Reads | undefined, actions: readonly ActionStatus[], self?: number): Views {
+function buildViewsForReads(
+  reads: Reads | undefined,
+  actions: readonly ActionStatus[],
+  self?: number,
+): Views {
   const outputs: OutputViews = {};
   const phases: Record<string, string> = {};
   if (reads === undefined) return { outputs, phases };
   const others = actions.filter((_, index) => index !== self);
   const byName = new Map(others.map((action) => [action.name, action]));
   const { every } = reads;
-  const packed = every !== undefined && arePacked(actions.map(({ name }) => name));
+  const packed = every !== undefined && shouldPackPhases(actions.map(({ name }) => name));
   if (every !== undefined && (!packed || every.length > 0)) {
     for (const action of others) {
-      outputs[action.name] = viewOf(action, [...every, ...(reads.outputs?.[action.name] ?? [])]);
+      outputs[action.name] = buildActionView(action, [...every, ...(reads.outputs?.[action.name] ?? [])]);
     }
   }
   if (every !== undefined && !packed) for (const { name, phase } of others) phases[name] = phase;
   for (const [name, paths] of Object.entries(reads.outputs ?? {})) {
     const action = byName.get(name);
-    if (action !== undefined) outputs[name] ??= viewOf(action, paths);
+    if (action !== undefined) outputs[name] ??= buildActionView(action, paths);
   }
   for (const name of packed ? [] : (reads.phases ?? [])) {
     const action = byName.get(name);
@@ -99,7 +105,7 @@ function viewsFor(reads: Reads | undefined, actions: readonly ActionStatus[], se
 }
 
 /** Views with all outputs of the named actions. */
-function wholeViews(names: readonly string[], actions: readonly ActionStatus[]): Views {
+function buildFullViews(names: readonly string[], actions: readonly ActionStatus[]): Views {
   const seen = actions.filter(({ name }) => names.includes(name));
   return {
     outputs: Object.fromEntries(seen.map(({ name, phase, outputs }) => [name, { phase, ...outputs }])),
@@ -108,13 +114,16 @@ function wholeViews(names: readonly string[], actions: readonly ActionStatus[]):
 }
 
 /** The view of one action, limited to the given output paths. */
-function viewOf({ phase, outputs = {} }: ActionStatus, paths: readonly string[]): OutputViews[string] {
+function buildActionView(
+  { phase, outputs = {} }: ActionStatus,
+  paths: readonly string[],
+): OutputViews[string] {
   if (paths.includes('')) return { phase, ...outputs };
   const view: Record<string, unknown> = { phase };
   const missing: string[] = [];
-  for (const path of paths) if (!pick(outputs, view, path.split('.'))) missing.push(path);
+  for (const path of paths) if (!copyPath(outputs, view, path.split('.'))) missing.push(path);
   // For a missing path, include the keys that do exist, so that the error message can list them.
-  for (const path of missing) nameOthers(outputs, view, path.split('.'));
+  for (const path of missing) addSiblingKeys(outputs, view, path.split('.'));
   return view as OutputViews[string];
 }
 
@@ -123,31 +132,31 @@ function viewOf({ phase, outputs = {} }: ActionStatus, paths: readonly string[])
  *
  * @returns false if the path does not exist
  */
-function pick(
+function copyPath(
   from: unknown,
   into: Record<string, unknown>,
   [step = '', ...rest]: readonly string[],
 ): boolean {
-  const value = own(from, step);
+  const value = getOwn(from, step);
   if (value === undefined) return false;
   if (rest.length === 0 || typeof value !== 'object' || value === null) {
-    put(into, step, value);
+    setMember(into, step, value);
     return rest.length === 0;
   }
-  const known = own(into, step);
+  const known = getOwn(into, step);
   const inner = typeof known === 'object' && known !== null ? known : Array.isArray(value) ? [] : {};
-  put(into, step, inner);
-  return known === value || pick(value, inner as Record<string, unknown>, rest);
+  setMember(into, step, inner);
+  return known === value || copyPath(value, inner as Record<string, unknown>, rest);
 }
 
-function nameOthers(
+function addSiblingKeys(
   from: unknown,
   into: Record<string, unknown>,
   [step = '', ...rest]: readonly string[],
 ): void {
-  const [value, known] = [own(from, step), own(into, step)];
+  const [value, known] = [getOwn(from, step), getOwn(into, step)];
   if (rest.length > 0 && isRecord(value) && isRecord(known)) {
-    nameOthers(value, known, rest);
+    addSiblingKeys(value, known, rest);
     return;
   }
   if (!isRecord(from) || Array.isArray(from)) return;
@@ -157,12 +166,12 @@ function nameOthers(
 const isRecord = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null;
 
-function own(object: unknown, key: string): unknown {
+function getOwn(object: unknown, key: string): unknown {
   return isRecord(object) && Object.hasOwn(object, key) ? object[key] : undefined;
 }
 
 /** Pads a list with nulls up to the index, because JSON has no sparse arrays. */
-function put(into: Record<string, unknown>, key: string, value: unknown): void {
+function setMember(into: Record<string, unknown>, key: string, value: unknown): void {
   if (Array.isArray(into)) {
     const index = Number(key);
     while (into.length < index) into.push(null);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { literalPlaceholders, mergeParameters, unknownParameters } from './parameters.js';
+import { warnAboutLiteralPlaceholders, mergeParameters, warnAboutUnknownParameters } from './parameters.js';
 import type { Parameter } from '../types.js';
 
 const at = 'start' as const;
@@ -202,7 +202,7 @@ describe('mergeParameters', () => {
 });
 
 test('unknownParameters reports only parameters that no workflow knows', () => {
-  const problems = unknownParameters(
+  const problems = warnAboutUnknownParameters(
     [{ name: 'a' }, { name: 'b', value: '1' }],
     new Set(['a']),
     'spec.params',
@@ -211,7 +211,7 @@ test('unknownParameters reports only parameters that no workflow knows', () => {
 });
 
 test('literalPlaceholders reports only values and defaults that contain a placeholder [S2.6]', () => {
-  const problems = literalPlaceholders(
+  const problems = warnAboutLiteralPlaceholders(
     [
       { name: 'a', value: 'x-{{ .params.b }}' },
       { name: 'b', default: '$(planName)' },

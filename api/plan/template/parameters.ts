@@ -1,7 +1,7 @@
 import { findPlaceholders } from './placeholders.js';
 import type { Problem } from '../../core/problem.js';
 import type { Parameter, Scalar } from '../schema/common.js';
-import { checkValueFrom, isPending } from './value-from.js';
+import { checkValueFrom, hasValueFrom } from './value-from.js';
 
 /** The parameter lists that apply to one use of a workflow, lowest precedence first. */
 export interface ParameterLevels {
@@ -63,7 +63,7 @@ interface Candidate {
  *
  * Never throws. `problems` contains the errors `MissingParameter`, `InvalidParameter`, `UnsupportedField` and those of
  * `checkValueFrom`, and the warnings `UnknownParameter` (a stage sets a parameter that the workflow does not declare)
- * and `DuplicateParameter`. Plan and execution parameters are checked by {@link unknownParameters}, because that
+ * and `DuplicateParameter`. Plan and execution parameters are checked by {@link warnAboutUnknownParameters}, because that
  * requires all workflows of the plan.
  */
 export function mergeParameters(levels: ParameterLevels, options: MergeOptions): MergedParameters {
@@ -86,13 +86,13 @@ export function mergeParameters(levels: ParameterLevels, options: MergeOptions):
         });
       }
       seen.add(name);
-      if (isPending(entry)) {
+      if (hasValueFrom(entry)) {
         problems.push(
-          ...(level === 'workflow' ? [declaredPending(name, path)] : checkValueFrom(entry, path)),
+          ...(level === 'workflow' ? [valueFromInWorkflowProblem(name, path)] : checkValueFrom(entry, path)),
         );
       }
-      if (level === 'stage' && !declared.has(name)) problems.push(unknown(name, path));
-      apply(candidates, entry, path, level === 'workflow' || !declared.has(name));
+      if (level === 'stage' && !declared.has(name)) problems.push(unknownParameterProblem(name, path));
+      applyEntry(candidates, entry, path, level === 'workflow' || !declared.has(name));
     }
   }
 
@@ -105,12 +105,12 @@ export function mergeParameters(levels: ParameterLevels, options: MergeOptions):
       continue;
     }
     if (candidate.required && (value === undefined || value === '')) {
-      problems.push(missing(name, candidate, options.at));
+      problems.push(missingParameterProblem(name, candidate, options.at));
     }
     if (value === undefined) continue;
     const typed = candidate.required && value === '' ? value : coerce(value, candidate.type);
     if (typed === undefined) {
-      problems.push(invalid(name, value, candidate));
+      problems.push(invalidParameterProblem(name, value, candidate));
     } else {
       values[name] = typed;
     }
@@ -122,13 +122,13 @@ export function mergeParameters(levels: ParameterLevels, options: MergeOptions):
  * Warns about parameters that no workflow of the plan knows, which are most likely typos (S2.5). `known` contains the
  * names that the workflows declare or use. `path` is the field path of the list.
  */
-export function unknownParameters(
+export function warnAboutUnknownParameters(
   entries: readonly Parameter[],
   known: ReadonlySet<string>,
   path: string,
 ): Problem[] {
   return entries.flatMap((entry, index) =>
-    known.has(entry.name) ? [] : [unknown(entry.name, `${path}[${index}]`)],
+    known.has(entry.name) ? [] : [unknownParameterProblem(entry.name, `${path}[${index}]`)],
   );
 }
 
@@ -136,7 +136,7 @@ export function unknownParameters(
  * Warns about values and defaults that contain a placeholder. Values are substituted only once, so the placeholder
  * stays literal (S2.6). Intended for user-written lists. `path` is the field path of the list.
  */
-export function literalPlaceholders(entries: readonly Parameter[], path: string): Problem[] {
+export function warnAboutLiteralPlaceholders(entries: readonly Parameter[], path: string): Problem[] {
   return entries.flatMap((entry, index): Problem[] => {
     const isDefault = entry.value === undefined || entry.value === null;
     const found = placeholderIn(isDefault ? entry.default : entry.value);
@@ -146,7 +146,7 @@ export function literalPlaceholders(entries: readonly Parameter[], path: string)
         severity: 'warning',
         path: `${path}[${index}].${isDefault ? 'default' : 'value'}`,
         reason: 'LiteralPlaceholder',
-        message: describeLiteral(entry.name, found),
+        message: describeLiteralPlaceholder(entry.name, found),
       },
     ];
   });
@@ -158,16 +158,21 @@ export function placeholderIn(value: Scalar | null | undefined): string | undefi
 }
 
 /** The warning message for a parameter whose value contains a placeholder. */
-export const describeLiteral = (name: string, placeholder: string): string =>
+export const describeLiteralPlaceholder = (name: string, placeholder: string): string =>
   `the value of parameter "${name}" contains ${placeholder}, which stays literal because values are not rendered; set the actual value, or put the placeholder where the parameter is used`;
 
-function apply(candidates: Map<string, Candidate>, entry: Parameter, path: string, declares: boolean): void {
+function applyEntry(
+  candidates: Map<string, Candidate>,
+  entry: Parameter,
+  path: string,
+  declares: boolean,
+): void {
   const previous = candidates.get(entry.name);
   const next: Candidate = previous ?? { path, required: false, valuePath: path };
   candidates.set(entry.name, next);
   if (declares) next.type = entry.type ?? next.type;
   if (entry.required === true) next.required = true;
-  if (isPending(entry)) {
+  if (hasValueFrom(entry)) {
     next.pending = true;
     return;
   }
@@ -178,7 +183,7 @@ function apply(candidates: Map<string, Candidate>, entry: Parameter, path: strin
   next.valuePath = entry.value === undefined || entry.value === null ? `${path}.default` : `${path}.value`;
 }
 
-const declaredPending = (name: string, path: string): Problem => ({
+const valueFromInWorkflowProblem = (name: string, path: string): Problem => ({
   severity: 'error',
   path: `${path}.valueFrom`,
   reason: 'UnsupportedField',
@@ -217,7 +222,7 @@ const ALLOWED = {
   boolean: 'true or false',
 } as const;
 
-function invalid(name: string, value: Scalar, candidate: Candidate): Problem {
+function invalidParameterProblem(name: string, value: Scalar, candidate: Candidate): Problem {
   const type = candidate.type ?? 'string';
   const shown = JSON.stringify(
     typeof value === 'string' && value.length > 100 ? `${value.slice(0, 100)}…` : value,
@@ -231,7 +236,7 @@ function invalid(name: string, value: Scalar, candidate: Candidate): Problem {
   };
 }
 
-function missing(name: string, candidate: Candidate, at: MergeOptions['at']): Problem {
+function missingParameterProblem(name: string, candidate: Candidate, at: MergeOptions['at']): Problem {
   const empty = candidate.value === '' ? 'its value is empty' : 'it has no value at any level';
   return {
     severity: at === 'plan' ? 'warning' : 'error',
@@ -241,7 +246,7 @@ function missing(name: string, candidate: Candidate, at: MergeOptions['at']): Pr
   };
 }
 
-function unknown(name: string, path: string): Problem {
+function unknownParameterProblem(name: string, path: string): Problem {
   return {
     severity: 'warning',
     path,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { findPlaceholders, referencesOf } from './placeholders.js';
+import { findPlaceholders, collectReferences } from './placeholders.js';
 
 const found = (text: string) =>
   findPlaceholders(text).placeholders.map(({ reference, fallback }) =>
@@ -97,7 +97,7 @@ describe('findPlaceholders', () => {
 });
 
 test('referencesOf walks strings in arrays, objects and keys', () => {
-  const references = referencesOf(
+  const references = collectReferences(
     {
       list: ['{{ .params.a }}', { deep: 'x $(outputs.one.phase)' }],
       '{{ .params.key }}': 1,

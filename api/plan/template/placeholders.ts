@@ -75,14 +75,14 @@ export function findPlaceholders(text: string): FoundPlaceholders {
     pattern.lastIndex = start;
     const match = pattern.exec(text);
     if (match !== null) {
-      const placeholder = read(match, start);
-      if (placeholder === undefined) problems.push(invalid(text, start, match[0]));
+      const placeholder = parsePlaceholderMatch(match, start);
+      if (placeholder === undefined) problems.push(invalidPlaceholderProblem(text, start, match[0]));
       else placeholders.push(placeholder);
       opener.lastIndex = start + match[0].length;
       continue;
     }
     if (found[0] === '$(') {
-      if (text.startsWith('params.', start + 2)) problems.push(suspect(text, start));
+      if (text.startsWith('params.', start + 2)) problems.push(suspectPlaceholderProblem(text, start));
       continue;
     }
     if (text[start + 2] === '{') {
@@ -94,12 +94,14 @@ export function findPlaceholders(text: string): FoundPlaceholders {
     if (close === -1 || (next !== -1 && next < close)) {
       BEGINS_LIKE_OURS.lastIndex = start;
       if (BEGINS_LIKE_OURS.test(text)) {
-        problems.push(invalid(text, start, text.slice(start, start + 60).split('\n', 1)[0] ?? ''));
+        problems.push(
+          invalidPlaceholderProblem(text, start, text.slice(start, start + 60).split('\n', 1)[0] ?? ''),
+        );
       }
       continue;
     }
     if (NAMES_OURS.test(text.slice(start + 2, close).replace(QUOTED, '""'))) {
-      problems.push(invalid(text, start, text.slice(start, close + 2)));
+      problems.push(invalidPlaceholderProblem(text, start, text.slice(start, close + 2)));
     }
   }
   return { placeholders, problems };
@@ -123,7 +125,7 @@ export interface References {
  * Collects the references in all strings of a JSON value, including object keys. `path` is the field path of the value,
  * for reporting problems.
  */
-export function referencesOf(value: unknown, path = ''): References {
+export function collectReferences(value: unknown, path = ''): References {
   const references: References = {
     params: new Set(),
     requiredParams: new Set(),
@@ -172,7 +174,7 @@ function collect(value: unknown, path: string, into: References): void {
   }
 }
 
-function read(match: RegExpExecArray, start: number): Placeholder | undefined {
+function parsePlaceholderMatch(match: RegExpExecArray, start: number): Placeholder | undefined {
   const { param, action, path, builtIn, fallback } = match.groups ?? {};
   const [text] = match;
   let reference: Reference;
@@ -182,11 +184,11 @@ function read(match: RegExpExecArray, start: number): Placeholder | undefined {
   else reference = { kind: 'builtIn', name: builtIn as BuiltIn };
   const placeholder: Placeholder = { start, end: start + text.length, text, reference };
   if (fallback === undefined) return placeholder;
-  const value = literal(fallback);
+  const value = parseLiteral(fallback);
   return value === undefined ? undefined : { ...placeholder, fallback: value };
 }
 
-function literal(written: string): Scalar | undefined {
+function parseLiteral(written: string): Scalar | undefined {
   if (written.startsWith('`')) return written.slice(1, -1);
   if (written.startsWith('\\"')) return written.slice(2, -2);
   try {
@@ -196,7 +198,7 @@ function literal(written: string): Scalar | undefined {
   }
 }
 
-function invalid(text: string, start: number, written: string): Problem {
+function invalidPlaceholderProblem(text: string, start: number, written: string): Problem {
   const { line } = positionOf(text, start);
   const shown = written.length > 80 ? `${written.slice(0, 80)}…` : written;
   return {
@@ -207,7 +209,7 @@ function invalid(text: string, start: number, written: string): Problem {
   };
 }
 
-function suspect(text: string, start: number): Problem {
+function suspectPlaceholderProblem(text: string, start: number): Problem {
   const { line } = positionOf(text, start);
   const shown = text.slice(start, start + 40).split(/[\n)]/, 1)[0] ?? '';
   return {

@@ -1,9 +1,9 @@
 /** Finds what actions refer to, and checks that it will be available when they run (S2.10). */
 import { blockOf, rollbackOf } from '../actions/action-defaults.js';
 import { findDescriptor, isActionType } from '../actions/table.js';
-import { hookOf, rankOf, sequenceOf, waitsOf } from '../order/hooks.js';
-import { arePacked } from '../snapshot/packed-phases.js';
-import { referencesOf } from './placeholders.js';
+import { hookOf, hookRankOf, sequentialOrder, resolveActionDependencies } from '../order/hooks.js';
+import { shouldPackPhases } from '../snapshot/packed-phases.js';
+import { collectReferences } from './placeholders.js';
 import type { Problem } from '../../core/problem.js';
 import type { ActionInput, Reads } from '../snapshot/run.js';
 import type { Action, ActionType, Scalar } from '../types.js';
@@ -11,7 +11,7 @@ import { whenReferences } from '../when/when.js';
 import type { OutputReads } from '../when/when-outputs.js';
 
 /** The parameters, outputs and phases that one field refers to. */
-export interface Mention {
+export interface FieldReferences {
   path: string;
   params: ReadonlySet<string>;
   /** The parameters that must have a value, because they are referenced at least once without a default. */
@@ -34,22 +34,22 @@ export interface Mention {
  * Collects the references in each part of an action that can have them: its block, `target`, `when` and its custom
  * rollback.
  */
-export function mentionsOf(action: Action, path: string): Mention[] {
-  const mentions = blockMentions(action, path, false);
-  if (action.when !== undefined) mentions.push(whenMention(action.when, `${path}.when`));
+export function collectActionReferences(action: Action, path: string): FieldReferences[] {
+  const mentions = collectBlockReferences(action, path, false);
+  if (action.when !== undefined) mentions.push(collectWhenReferences(action.when, `${path}.when`));
   const rollback = rollbackOf(action);
-  if (rollback !== undefined) mentions.push(...blockMentions(rollback, `${path}.rollback`, true));
+  if (rollback !== undefined) mentions.push(...collectBlockReferences(rollback, `${path}.rollback`, true));
   return mentions;
 }
 
 const NONE: ReadonlySet<never> = new Set<never>();
 
-function blockMentions(action: Action, path: string, isRollback: boolean): Mention[] {
+function collectBlockReferences(action: Action, path: string, isRollback: boolean): FieldReferences[] {
   const field = findDescriptor(action.type)?.field;
   if (field === undefined) return [];
   const where = `${path}.${field}`;
-  const mention = (value: unknown, at: string): Mention => {
-    const { outputPaths, ...found } = referencesOf(value, at);
+  const mention = (value: unknown, at: string): FieldReferences => {
+    const { outputPaths, ...found } = collectReferences(value, at);
     const outputReads = { named: outputPaths, any: new Set<string>() };
     return { path: at, ...found, outputReads, phases: NONE, dynamic: NONE, isRollback };
   };
@@ -58,7 +58,7 @@ function blockMentions(action: Action, path: string, isRollback: boolean): Menti
 }
 
 /** Collects the references in the `when` of an action or stage. An expression that does not parse has none. */
-export function whenMention(expression: string, path: string): Mention {
+export function collectWhenReferences(expression: string, path: string): FieldReferences {
   const found = whenReferences(expression);
   const guarded = new Set([...expression.matchAll(/\bhas\(\s*params\.(\w+)\s*\)/g)].map((match) => match[1]));
   return {
@@ -72,8 +72,8 @@ export function whenMention(expression: string, path: string): Mention {
 }
 
 /** Returns the values of the referenced parameters, or of all parameters if a field reads `params` as a whole. */
-export function valuesUsed(
-  mentions: readonly Mention[],
+export function pickUsedParameters(
+  mentions: readonly FieldReferences[],
   values: Readonly<Record<string, Scalar>>,
 ): Record<string, Scalar> {
   const used = Object.create(null) as Record<string, Scalar>;
@@ -91,8 +91,8 @@ export function valuesUsed(
  * Computes what an action reads from the other actions of its workflow, both when it runs and when it is undone. An
  * undo renders the custom rollback if there is one. Otherwise it renders the action again, without its `when`.
  */
-export function readsOf(
-  mentions: readonly Mention[],
+export function computeActionReads(
+  mentions: readonly FieldReferences[],
   action: Action,
 ): Pick<ActionInput, 'reads' | 'undoReads'> {
   const rollback = mentions.filter(({ isRollback }) => isRollback);
@@ -110,7 +110,7 @@ export function readsOf(
  * @param self the reading action, which is excluded: it has no outputs until it finishes and does not read its own
  *   phase
  */
-function joinReads(mentions: readonly Mention[], self?: string): Reads | undefined {
+function joinReads(mentions: readonly FieldReferences[], self?: string): Reads | undefined {
   const outputs = new Map<string, Set<string>>();
   const phases = new Set<string>();
   const every = new Set<string>();
@@ -144,14 +144,14 @@ function joinReads(mentions: readonly Mention[], self?: string): Reads | undefin
  * actions. Returns undefined if the list would be too long. An older worker then fails the task until a current worker
  * picks it up.
  */
-export function outputsUsed(
+export function listLegacyUses(
   { reads, undoReads }: Pick<ActionInput, 'reads' | 'undoReads'>,
   action: Action,
   actions: readonly Action[],
 ): string[] | undefined {
   const isAny = reads?.every !== undefined;
   const all = actions.map(({ name }) => name);
-  if (isAny && arePacked(all)) return undefined;
+  if (isAny && shouldPackPhases(all)) return undefined;
   const read = [reads, undoReads].flatMap((one) => [
     ...Object.keys(one?.outputs ?? {}),
     ...(one?.phases ?? []),
@@ -173,11 +173,11 @@ export function rollbackTypeOf(action: Action): ActionType | undefined {
  *
  * @param mentions the references of each action, in the order of `actions`
  */
-export function checkOutputs(actions: readonly Action[], mentions: readonly Mention[][]): Problem[] {
+export function checkOutputs(actions: readonly Action[], mentions: readonly FieldReferences[][]): Problem[] {
   const ranked = actions.map((action) => ({ ...action, hook: hookOf(action)?.position }));
-  const { graph, needs } = waitsOf(ranked);
-  const turn = new Map(sequenceOf(ranked).map((index, at) => [index, at]));
-  const ranks = ranked.map(rankOf);
+  const { graph, needs } = resolveActionDependencies(ranked);
+  const runOrder = new Map(sequentialOrder(ranked).map((index, at) => [index, at]));
+  const ranks = ranked.map(hookRankOf);
   const position = new Map(actions.map((action, index) => [action.name, index]));
   return actions.flatMap((action, index) => {
     const places = (mentions[index] ?? []).filter((place) => place.outputs.size > 0 || place.phases.size > 0);
@@ -187,20 +187,20 @@ export function checkOutputs(actions: readonly Action[], mentions: readonly Ment
     return places.flatMap((place) => {
       const outputs = [...place.outputs].flatMap((name): Problem[] => {
         const source = position.get(name);
-        if (source === undefined) return [unknownOutput(place, name, actions)];
+        if (source === undefined) return [unknownActionProblem(place, name, actions)];
         const ended =
           before === undefined
-            ? (turn.get(source) ?? 0) < (turn.get(index) ?? 0)
+            ? (runOrder.get(source) ?? 0) < (runOrder.get(index) ?? 0)
             : before.has(source) || (ranks[source] ?? 1) < rank;
-        return place.isRollback || ended ? [] : [lateOutput(place, name, action.name, graph)];
+        return place.isRollback || ended ? [] : [outputNotReadyProblem(place, name, action.name, graph)];
       });
       const phases = [...place.phases].filter((name) => !position.has(name));
-      return [...outputs, ...phases.map((name) => unknownOutput(place, name, actions))];
+      return [...outputs, ...phases.map((name) => unknownActionProblem(place, name, actions))];
     });
   });
 }
 
-function unknownOutput(mention: Mention, name: string, actions: readonly Action[]): Problem {
+function unknownActionProblem(mention: FieldReferences, name: string, actions: readonly Action[]): Problem {
   const names = actions.slice(0, 10).map((action) => action.name);
   return {
     severity: 'error',
@@ -210,7 +210,12 @@ function unknownOutput(mention: Mention, name: string, actions: readonly Action[
   };
 }
 
-function lateOutput(mention: Mention, name: string, reader: string, graph: boolean): Problem {
+function outputNotReadyProblem(
+  mention: FieldReferences,
+  name: string,
+  reader: string,
+  graph: boolean,
+): Problem {
   const advice = graph
     ? `add "${name}" to dependsOn of "${reader}"`
     : `move "${name}" before "${reader}" or give "${reader}" dependsOn: ["${name}"]`;

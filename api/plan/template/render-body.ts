@@ -1,5 +1,5 @@
 import { positionOf } from './placeholders.js';
-import { parseTemplate, plainType, RenderError, resolve } from './render-scope.js';
+import { parseTemplate, inferYamlScalar, RenderError, resolvePlaceholder } from './render-scope.js';
 import type { RenderScope, Template } from './render-scope.js';
 import { renderYamlText } from './render-yaml.js';
 
@@ -22,24 +22,24 @@ export function renderBody(text: string, scope: RenderScope, contentType = ''): 
   const template = parseTemplate(text);
   if (template.placeholders.length === 0) return text;
   const mediaType = (contentType.split(';', 1)[0] ?? '').trim().toLowerCase();
-  const saysJson = /[/+]json$/.test(mediaType);
+  const isJsonType = /[/+]json$/.test(mediaType);
   const [only] = template.placeholders;
   if (only !== undefined && only.text === text.trim()) {
-    const value = resolve(template, only, scope);
+    const value = resolvePlaceholder(template, only, scope);
     const raw = String(value);
-    return saysJson && parseJson(raw) === undefined ? JSON.stringify(value) : raw;
+    return isJsonType && parseJson(raw) === undefined ? JSON.stringify(value) : raw;
   }
   const slots = findSlots(template);
   const shape = parseJson(
     join(template, (index) => (slots[index] === 'string' ? token(index) : `"${token(index)}"`)),
   );
-  if (shape !== undefined && (saysJson || (typeof shape.value === 'object' && shape.value !== null))) {
+  if (shape !== undefined && (isJsonType || (typeof shape.value === 'object' && shape.value !== null))) {
     return fillJson(template, slots, shape.value, scope);
   }
-  if (saysJson) {
+  if (isJsonType) {
     throw new RenderError(
       'InvalidBody',
-      `the body is declared as ${mediaType} but is not valid JSON${jsonPosition(template, slots)}; correct it, or change the Content-Type`,
+      `the body is declared as ${mediaType} but is not valid JSON${describeJsonErrorPosition(template, slots)}; correct it, or change the Content-Type`,
     );
   }
   if (/[/+.-]yaml$/.test(mediaType)) return renderYamlText(text, scope);
@@ -74,7 +74,7 @@ function fillJson(template: Template, slots: Slot[], shape: unknown, scope: Rend
       case 'key':
         return JSON.stringify(String(value));
       default:
-        return JSON.stringify(plainType(value));
+        return JSON.stringify(inferYamlScalar(value));
     }
   });
   const result = parseJson(body);
@@ -107,7 +107,7 @@ function parseJson(text: string): { value: unknown } | undefined {
   }
 }
 
-function jsonPosition(template: Template, slots: Slot[]): string {
+function describeJsonErrorPosition(template: Template, slots: Slot[]): string {
   // Each token is as long as the placeholder that it replaces, so that error positions stay accurate.
   const text = join(template, (index) => {
     const length = template.placeholders[index]?.text.length ?? 0;
@@ -131,7 +131,7 @@ function join(template: Template, fill: (index: number) => string): string {
 function valueOf(template: Template, index: number, scope: RenderScope) {
   const placeholder = template.placeholders[index];
   if (placeholder === undefined) throw new RangeError(`placeholder ${index} of a template does not exist`);
-  return resolve(template, placeholder, scope);
+  return resolvePlaceholder(template, placeholder, scope);
 }
 
 const token = (index: number): string => `placeholder ${index}`;

@@ -1,5 +1,5 @@
 import { findPlaceholders } from './placeholders.js';
-import { parseTemplate, RenderError, resolve } from './render-scope.js';
+import { parseTemplate, RenderError, resolvePlaceholder } from './render-scope.js';
 import type { RenderScope } from './render-scope.js';
 
 /**
@@ -13,12 +13,12 @@ export function renderUrl(text: string, scope: RenderScope): string {
   let url = template.texts[0] ?? '';
   const encodedAt: number[] = [];
   for (const [index, placeholder] of template.placeholders.entries()) {
-    const value = String(resolve(template, placeholder, scope));
+    const value = String(resolvePlaceholder(template, placeholder, scope));
     if (!inAuthority(url)) {
       encodedAt.push(url.length);
       url += encode(placeholder.text, value);
     } else if (url !== '' && value.includes('@')) {
-      refuse(placeholder.text, withoutUserInfo(value), 'a value in the host must not contain "@"');
+      rejectValue(placeholder.text, withoutUserInfo(value), 'a value in the host must not contain "@"');
     } else {
       url += value;
     }
@@ -30,7 +30,7 @@ export function renderUrl(text: string, scope: RenderScope): string {
       `URL ${quote(url)}: a value turns a path segment into "." or "..", which would address a different resource; use another value`,
     );
   }
-  check(url);
+  assertValidUrl(url);
   return url;
 }
 
@@ -42,7 +42,7 @@ export function renderHeaderValue(text: string, scope: RenderScope, name?: strin
   const template = parseTemplate(text);
   let value = template.texts[0] ?? '';
   for (const [index, placeholder] of template.placeholders.entries()) {
-    value += String(resolve(template, placeholder, scope)) + (template.texts[index + 1] ?? '');
+    value += String(resolvePlaceholder(template, placeholder, scope)) + (template.texts[index + 1] ?? '');
   }
 
   const bad = /[^\t\x20-\x7e\x80-\xff]/.exec(value);
@@ -64,7 +64,11 @@ function encode(placeholder: string, value: string): string {
   try {
     return encodeURIComponent(value);
   } catch {
-    return refuse(placeholder, value, 'the value contains an unpaired surrogate and is not valid Unicode');
+    return rejectValue(
+      placeholder,
+      value,
+      'the value contains an unpaired surrogate and is not valid Unicode',
+    );
   }
 }
 
@@ -76,24 +80,24 @@ function isDotSegment(url: string, offset: number): boolean {
   return /^(?:\.|%2e){1,2}$/i.test(segment);
 }
 
-function check(url: string): void {
+function assertValidUrl(url: string): void {
   // oxlint-disable-next-line no-control-regex -- the parser would drop these silently
   if (/[\s\\\x00-\x1f\x7f]/.test(url)) {
-    refuseUrl(url, 'it contains whitespace, a control character or a backslash');
+    rejectUrl(url, 'it contains whitespace, a control character or a backslash');
   }
   let parsed: URL;
   try {
     parsed = new URL(url);
   } catch {
-    return refuseUrl(url, 'it is not a complete URL');
+    return rejectUrl(url, 'it is not a complete URL');
   }
   if (parsed.protocol !== 'http:' && parsed.protocol !== 'https:') {
-    refuseUrl(url, `its scheme is "${parsed.protocol}"`);
+    rejectUrl(url, `its scheme is "${parsed.protocol}"`);
   }
   if (parsed.username !== '' || parsed.password !== '' || /^[^/?#]*\/\/[^/?#]*@/.test(url))
-    refuseUrl(url, USER_INFO);
+    rejectUrl(url, USER_INFO);
   // The parser also accepts "https:host" and "https:///host".
-  if (!/^https?:\/\/[^/?#]/i.test(url)) refuseUrl(url, 'it has no host after "//"');
+  if (!/^https?:\/\/[^/?#]/i.test(url)) rejectUrl(url, 'it has no host after "//"');
 }
 
 const USER_INFO =
@@ -127,14 +131,14 @@ export function isHostOf(header: string, url: string): boolean {
   return new URL(`${protocol}//${written}`).host === host;
 }
 
-function refuseUrl(url: string, why: string): never {
+function rejectUrl(url: string, why: string): never {
   throw new RenderError(
     'InvalidURL',
     `URL ${quote(withoutUserInfo(url))}: ${why}; use an http or https URL such as https://host:port/path`,
   );
 }
 
-function refuse(placeholder: string, value: string, why: string): never {
+function rejectValue(placeholder: string, value: string, why: string): never {
   throw new RenderError('InvalidURL', `${placeholder} with value ${quote(value)}: ${why}; correct the value`);
 }
 

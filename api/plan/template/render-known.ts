@@ -6,7 +6,7 @@ import { RenderError, renderString } from './render.js';
  * Renders a string whose placeholders are all parameters. Returns undefined for any other string, or if rendering
  * fails.
  */
-export function renderKnown(text: string, params: Record<string, Scalar>): string | undefined {
+export function tryRenderWithParams(text: string, params: Record<string, Scalar>): string | undefined {
   const { placeholders } = findPlaceholders(text);
   if (placeholders.some(({ reference }) => reference.kind !== 'param')) return undefined;
   try {

@@ -65,16 +65,16 @@ export function parseTemplate(source: string): Template {
  * Returns the value of a placeholder. `| default` applies if the value is missing or empty. Throws
  * `UndefinedParameter`, `UndefinedOutput` or `UndefinedName`.
  */
-export function resolve(template: Template, placeholder: Placeholder, scope: RenderScope): Scalar {
+export function resolvePlaceholder(template: Template, placeholder: Placeholder, scope: RenderScope): Scalar {
   const { reference, fallback } = placeholder;
   let value: unknown;
   switch (reference.kind) {
     case 'param':
-      value = own(scope.params, reference.name);
+      value = getOwn(scope.params, reference.name);
       break;
     case 'output':
-      value = own(scope.outputs, reference.action);
-      for (const segment of reference.path) value = own(value, segment);
+      value = getOwn(scope.outputs, reference.action);
+      for (const segment of reference.path) value = getOwn(value, segment);
       break;
     case 'builtIn':
       value = scope[reference.name];
@@ -82,7 +82,7 @@ export function resolve(template: Template, placeholder: Placeholder, scope: Ren
   }
   if ((value === undefined || value === null || value === '') && fallback !== undefined) return fallback;
   if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean') return value;
-  return undefinedValue(template, placeholder, value, scope);
+  return throwUndefinedValue(template, placeholder, value, scope);
 }
 
 /**
@@ -90,7 +90,7 @@ export function resolve(template: Template, placeholder: Placeholder, scope: Ren
  * round-trips exactly ("1.10" and "007" would change, so they stay strings). The result is never null, which would
  * delete a field in a patch.
  */
-export function plainType(value: Scalar): Scalar {
+export function inferYamlScalar(value: Scalar): Scalar {
   if (typeof value !== 'string') return value;
   if (value === 'true') return true;
   if (value === 'false') return false;
@@ -99,12 +99,12 @@ export function plainType(value: Scalar): Scalar {
   return Number.isFinite(number) && String(number) === value ? number : value;
 }
 
-function own(object: unknown, key: string): unknown {
+function getOwn(object: unknown, key: string): unknown {
   if (typeof object !== 'object' || object === null || !Object.hasOwn(object, key)) return undefined;
   return (object as Record<string, unknown>)[key];
 }
 
-function undefinedValue(
+function throwUndefinedValue(
   template: Template,
   placeholder: Placeholder,
   found: unknown,
@@ -117,21 +117,21 @@ function undefinedValue(
     case 'param':
       throw new RenderError(
         'UndefinedParameter',
-        `${where}: parameter "${reference.name}" has no value; known parameters: ${list(scope.params)}. Give it a value, or a default in the workflow`,
+        `${where}: parameter "${reference.name}" has no value; known parameters: ${formatKeys(scope.params)}. Give it a value, or a default in the workflow`,
       );
     case 'output': {
       const action = `action "${reference.action}"`;
       if (!Object.hasOwn(scope.outputs, reference.action)) {
         throw new RenderError(
           'UndefinedOutput',
-          `${where}: ${action} has no outputs here; finished actions in this workflow: ${list(scope.outputs)}`,
+          `${where}: ${action} has no outputs here; finished actions in this workflow: ${formatKeys(scope.outputs)}`,
         );
       }
       const path = reference.path.join('.');
       const problem =
         typeof found === 'object' && found !== null
-          ? `output "${path}" of ${action} is not a single value; use one of its fields: ${list(found)}`
-          : `${action} has no output "${path}"; it has ${list(scope.outputs[reference.action] ?? {})}`;
+          ? `output "${path}" of ${action} is not a single value; use one of its fields: ${formatKeys(found)}`
+          : `${action} has no output "${path}"; it has ${formatKeys(scope.outputs[reference.action] ?? {})}`;
       throw new RenderError('UndefinedOutput', `${where}: ${problem}`);
     }
     case 'builtIn':
@@ -142,7 +142,7 @@ function undefinedValue(
   }
 }
 
-function list(object: object): string {
+function formatKeys(object: object): string {
   const keys = Object.keys(object);
   const shown = keys.slice(0, 20).join(', ');
   if (keys.length === 0) return 'none';

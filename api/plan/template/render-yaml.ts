@@ -1,13 +1,13 @@
 import { isAlias, isCollection, parseAllDocuments, Scalar as YamlScalar, visit } from 'yaml';
 import type { Document } from 'yaml';
 import { positionOf } from './placeholders.js';
-import { parseTemplate, plainType, RenderError, resolve } from './render-scope.js';
+import { parseTemplate, inferYamlScalar, RenderError, resolvePlaceholder } from './render-scope.js';
 import type { RenderReason, RenderScope, Template } from './render-scope.js';
 import type { Scalar } from '../schema/common.js';
 import {
   findDuplicateKey,
-  findExcess,
-  findUnbounded,
+  checkExpandedSize,
+  findUnsafeNesting,
   KUBECTL_YAML,
   MAX_YAML_ALIASES,
   MAX_YAML_DEPTH,
@@ -119,8 +119,8 @@ function parse(source: string, reason: RenderReason): Parsed {
   parsed.list = Array.isArray(documents) ? documents : [];
   for (const document of parsed.list) {
     const [problem] = [...document.errors, ...document.warnings];
-    if (problem !== undefined) parsed.fail(problem.pos[0], plainly(problem.message));
-    const fault = guard(reason, () => findUnbounded(document));
+    if (problem !== undefined) parsed.fail(problem.pos[0], describeYamlError(problem.message));
+    const fault = guard(reason, () => findUnsafeNesting(document));
     if (fault !== undefined) parsed.fail(fault.offset, fault.message);
     guard(reason, () => {
       visit(document, {
@@ -177,11 +177,11 @@ function render(text: string, node: YamlScalar, parsed: Parsed, scope: RenderSco
     const placeholder = parsed.template.placeholders[Number(match[1])];
     if (placeholder === undefined) continue;
     found = true;
-    const value = resolve(parsed.template, placeholder, scope);
+    const value = resolvePlaceholder(parsed.template, placeholder, scope);
     result += text.slice(last, match.index) + String(value);
     last = match.index + match[0].length;
     if (match[0] === text && node.type === YamlScalar.PLAIN && node.tag === undefined)
-      whole = plainType(value);
+      whole = inferYamlScalar(value);
   }
   if (!found) return undefined;
   return whole ?? result + text.slice(last);
@@ -190,7 +190,7 @@ function render(text: string, node: YamlScalar, parsed: Parsed, scope: RenderSco
 const TOO_DEEP = `is nested more than ${MAX_YAML_DEPTH} levels deep; flatten it`;
 
 /** Makes a message from the YAML library user-friendly. */
-function plainly(message: string): string {
+function describeYamlError(message: string): string {
   return message.startsWith('Maximum call stack') ? TOO_DEEP : message;
 }
 
@@ -202,7 +202,7 @@ function toJson(document: Document.Parsed, parsed: Parsed): unknown {
       },
     });
     const json = document.toJS({ maxAliasCount: MAX_YAML_ALIASES }) as unknown;
-    const excess = findExcess(json);
+    const excess = checkExpandedSize(json);
     if (excess !== undefined) parsed.fail(document.contents?.range[0] ?? 0, excess);
     return json;
   });

@@ -73,10 +73,10 @@ const scopeOf = (v: string): RenderScope => ({
 });
 
 /** Whether the string has no unpaired surrogates. */
-const isText = (v: string): boolean => !/\p{Surrogate}/u.test(v);
+const isWellFormed = (v: string): boolean => !/\p{Surrogate}/u.test(v);
 
 /** Checks a property against random values and every value in `NASTY`. */
-function holds(check: (v: string) => void, runs = 150): void {
+function checkProperty(check: (v: string) => void, runs = 150): void {
   for (const v of NASTY) check(v);
   fc.assert(fc.property(value, check), { numRuns: runs });
 }
@@ -100,7 +100,7 @@ describe('any value is rendered as data', () => {
       '---',
       'kind: Second',
     ].join('\n');
-    holds((v) => {
+    checkProperty((v) => {
       expect(renderDocuments(template, scopeOf(v))).toEqual([
         {
           kind: 'ConfigMap',
@@ -122,7 +122,7 @@ describe('any value is rendered as data', () => {
   });
 
   test('in an unquoted manifest value, as the same string or as a number or boolean with the same spelling', () => {
-    holds((v) => {
+    checkProperty((v) => {
       const [document] = renderDocuments('a: {{ .params.v }}\nb: 1', scopeOf(v)) as [
         { a: unknown; b: unknown },
       ];
@@ -133,7 +133,7 @@ describe('any value is rendered as data', () => {
   });
 
   test('in a JSON body [SEC8] [S2.11]', () => {
-    holds((v) => {
+    checkProperty((v) => {
       const body = renderBody(
         '{"a":"{{ .params.v }}","b":["<$(params.v)>",1],"k-{{ .params.v }}":null}',
         scopeOf(v),
@@ -150,7 +150,7 @@ describe('any value is rendered as data', () => {
   test('in a YAML body [SEC8] [S2.11]', () => {
     const template =
       'a: {{ .params.v }} # c\nb: ["{{ .params.v }}", x]\nc: |\n  <{{ .params.v }}>\nd: >-\n  {{ .params.v }}\n\n# end\ne: 1\n';
-    holds((v) => {
+    checkProperty((v) => {
       const body = renderBody(template, scopeOf(v), 'application/yaml');
       const documents = parseAllDocuments(body);
       expect(documents).toHaveLength(1);
@@ -164,14 +164,14 @@ describe('any value is rendered as data', () => {
   });
 
   test('in the path and query of a URL [SEC8] [S2.13]', () => {
-    holds((v) => {
+    checkProperty((v) => {
       let url: string;
       try {
         url = renderUrl('https://h.example/a/{{ .params.v }}/b?q={{ .params.v }}&r=1#f', scopeOf(v));
       } catch (error) {
         // Values that a URL cannot carry are rejected: unpaired surrogates and dot segments.
         expect(error).toBeInstanceOf(RenderError);
-        expect(isText(v) && !['.', '..'].includes(v)).toBe(false);
+        expect(isWellFormed(v) && !['.', '..'].includes(v)).toBe(false);
         return;
       }
       const parsed = new URL(url);
@@ -186,8 +186,8 @@ describe('any value is rendered as data', () => {
   });
 
   test('in a form [SEC8]', () => {
-    holds((v) => {
-      if (!isText(v)) return;
+    checkProperty((v) => {
+      if (!isWellFormed(v)) return;
       const body = renderBody('a={{ .params.v }}&b=2', scopeOf(v), 'application/x-www-form-urlencoded');
       expect([...new URLSearchParams(body)]).toEqual([
         ['a', v],
@@ -197,7 +197,7 @@ describe('any value is rendered as data', () => {
   });
 
   test('in a structured template [SEC8] [S2.11]', () => {
-    holds((v) => {
+    checkProperty((v) => {
       const rendered = renderValue(
         { a: ['{{ .params.v }}', { b: '<$(params.v)>' }], 'k-{{ .params.v }}': 1 },
         scopeOf(v),

@@ -5,7 +5,7 @@
  *
  * The functions throw only {@link RenderError}, for errors that the user must correct.
  */
-import { parseTemplate, RenderError, resolve } from './render-scope.js';
+import { parseTemplate, RenderError, resolvePlaceholder } from './render-scope.js';
 import type { RenderScope } from './render-scope.js';
 import type { Scalar } from '../schema/common.js';
 
@@ -20,7 +20,9 @@ export function renderString(text: string, scope: RenderScope): string {
   const template = parseTemplate(text);
   return template.texts.reduce((before, after, index) => {
     const placeholder = template.placeholders[index - 1];
-    return placeholder === undefined ? after : before + String(resolve(template, placeholder, scope)) + after;
+    return placeholder === undefined
+      ? after
+      : before + String(resolvePlaceholder(template, placeholder, scope)) + after;
   });
 }
 
@@ -47,7 +49,7 @@ const STRING_MEMBERS = new Set([
  */
 export function renderValue(json: unknown, scope: RenderScope): unknown {
   try {
-    return walk(json, [], scope);
+    return renderNode(json, [], scope);
   } catch (error) {
     if (error instanceof RangeError) {
       throw new RenderError('InvalidManifest', 'the value is nested too deeply; flatten it');
@@ -56,33 +58,33 @@ export function renderValue(json: unknown, scope: RenderScope): unknown {
   }
 }
 
-function walk(value: unknown, path: readonly (string | number)[], scope: RenderScope): unknown {
-  if (typeof value === 'string') return leaf(value, path, scope);
-  if (Array.isArray(value)) return value.map((item, index) => walk(item, [...path, index], scope));
+function renderNode(value: unknown, path: readonly (string | number)[], scope: RenderScope): unknown {
+  if (typeof value === 'string') return renderLeaf(value, path, scope);
+  if (Array.isArray(value)) return value.map((item, index) => renderNode(item, [...path, index], scope));
   if (typeof value !== 'object' || value === null) return value;
   const entries: [string, unknown][] = [];
   const keys = new Set<string>();
   for (const [written, item] of Object.entries(value)) {
-    const key = located([...path, written], () => renderString(written, scope));
+    const key = withPathInError([...path, written], () => renderString(written, scope));
     if (keys.has(key)) {
       throw new RenderError(
         'InvalidManifest',
-        `${show([...path, written])}: the key renders to "${key}", which is a duplicate; keys must be unique`,
+        `${formatPath([...path, written])}: the key renders to "${key}", which is a duplicate; keys must be unique`,
       );
     }
     keys.add(key);
-    entries.push([key, walk(item, [...path, written], scope)]);
+    entries.push([key, renderNode(item, [...path, written], scope)]);
   }
   // Object.fromEntries defines own properties, so a key named __proto__ is safe.
   return Object.fromEntries(entries);
 }
 
-function leaf(text: string, path: readonly (string | number)[], scope: RenderScope): Scalar {
-  return located(path, () => {
+function renderLeaf(text: string, path: readonly (string | number)[], scope: RenderScope): Scalar {
+  return withPathInError(path, () => {
     const template = parseTemplate(text);
     const [placeholder] = template.placeholders;
     if (placeholder?.text !== text || isStringField(path)) return renderString(text, scope);
-    return resolve(template, placeholder, scope);
+    return resolvePlaceholder(template, placeholder, scope);
   });
 }
 
@@ -92,16 +94,16 @@ function isStringField(path: readonly (string | number)[]): boolean {
   return path.at(-1) === 'value' && typeof parent === 'number' && path.at(-3) === 'env';
 }
 
-function located<T>(path: readonly (string | number)[], render: () => T): T {
+function withPathInError<T>(path: readonly (string | number)[], render: () => T): T {
   try {
     return render();
   } catch (error) {
     if (!(error instanceof RenderError) || path.length === 0) throw error;
-    throw new RenderError(error.reason, `${show(path)}: ${error.message}`);
+    throw new RenderError(error.reason, `${formatPath(path)}: ${error.message}`);
   }
 }
 
-function show(path: readonly (string | number)[]): string {
+function formatPath(path: readonly (string | number)[]): string {
   return path.reduce<string>(
     (text, part) => (typeof part === 'number' ? `${text}[${part}]` : text === '' ? part : `${text}.${part}`),
     '',

@@ -8,7 +8,7 @@ import type { Parameter } from '../schema/common.js';
 export type ManifestRef = NonNullable<NonNullable<Parameter['valueFrom']>['manifestRef']>;
 
 /** Whether an entry's value is known only when a run starts. */
-export const isPending = (entry: Parameter): boolean =>
+export const hasValueFrom = (entry: Parameter): boolean =>
   entry.valueFrom !== undefined && entry.valueFrom !== null;
 
 /**
@@ -45,11 +45,11 @@ export function checkValueFrom(entry: Parameter, path: string): Problem[] {
   if (isGiven(ref.name) && isGiven(ref.labelSelector)) {
     add('error', `${inside}.labelSelector`, 'InvalidField', 'cannot be combined with name; keep one of them');
   }
-  const path_ = readJsonPath(ref.jsonPath);
-  if (!path_.ok) add('error', `${inside}.jsonPath`, 'InvalidField', path_.problem);
+  const jsonPath = readJsonPath(ref.jsonPath);
+  if (!jsonPath.ok) add('error', `${inside}.jsonPath`, 'InvalidField', jsonPath.problem);
   for (const field of ['namespace', 'name', 'labelSelector'] as const) {
-    const { placeholders, problems: wrong } = findPlaceholders(ref[field] ?? '');
-    problems.push(...wrong.map((problem) => ({ ...problem, path: `${inside}.${field}` })));
+    const { placeholders, problems: placeholderProblems } = findPlaceholders(ref[field] ?? '');
+    problems.push(...placeholderProblems.map((problem) => ({ ...problem, path: `${inside}.${field}` })));
     if (placeholders.some(({ reference }) => reference.kind === 'output')) {
       const message = 'reads outputs, which do not exist yet: the value is looked up before any action runs';
       add('error', `${inside}.${field}`, 'InvalidPlaceholder', message);

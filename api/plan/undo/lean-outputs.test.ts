@@ -1,22 +1,22 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { leanOutputs, wholeOutputs } from './lean-outputs.js';
+import { compactOutputs, expandOutputs } from './lean-outputs.js';
 
 const ref = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', name, namespace: 'ns', uid: name });
 
-it('leanOutputs sends each object reference only once', () => {
+it('compactOutputs sends each object reference only once', () => {
   const made = [ref('a')];
-  expect(leanOutputs({ resourceRef: ref('a'), resourceRefs: [ref('a')], created: made })).toEqual({
+  expect(compactOutputs({ resourceRef: ref('a'), resourceRefs: [ref('a')], created: made })).toEqual({
     outputs: { created: made },
     same: ['resourceRef', 'resourceRefs'],
   });
   const changed = { resourceRef: ref('a'), resourceRefs: [ref('a')] };
-  expect(leanOutputs(changed)).toEqual({ outputs: { resourceRefs: [ref('a')] }, same: ['resourceRef'] });
+  expect(compactOutputs(changed)).toEqual({ outputs: { resourceRefs: [ref('a')] }, same: ['resourceRef'] });
   const http = { httpResponse: { statusCode: 200, body: 'b' } };
-  expect(leanOutputs(http)).toEqual({ outputs: http });
+  expect(compactOutputs(http)).toEqual({ outputs: http });
 });
 
-it('wholeOutputs restores the original outputs', () => {
+it('expandOutputs restores the original outputs', () => {
   const one = fc.constantFrom('a', 'b').map(ref);
   const list = fc.array(one, { maxLength: 3 });
   const outputs = fc.record(
@@ -31,8 +31,8 @@ it('wholeOutputs restores the original outputs', () => {
   );
   fc.assert(
     fc.property(outputs, (whole) => {
-      const lean = leanOutputs(whole);
-      expect(wholeOutputs(lean)).toEqual(whole);
+      const lean = compactOutputs(whole);
+      expect(expandOutputs(lean)).toEqual(whole);
       expect(JSON.stringify(lean.outputs).length).toBeLessThanOrEqual(JSON.stringify(whole).length);
     }),
   );

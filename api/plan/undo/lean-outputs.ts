@@ -5,7 +5,7 @@
 import type { ObjectReference } from '../../core/schema.js';
 import type { ActionOutputs } from '../types.js';
 
-const SINGLE = [
+const SINGLE_REF_FIELDS = [
   'resourceRef',
   'localizationRef',
   'globalizationRef',
@@ -14,20 +14,20 @@ const SINGLE = [
 ] as const;
 
 /** A field that is omitted because it duplicates `created` or, if that is absent, `resourceRefs`. */
-export type SameOutput = (typeof SINGLE)[number] | 'resourceRefs';
+export type DuplicateOutputField = (typeof SINGLE_REF_FIELDS)[number] | 'resourceRefs';
 
 /** Outputs as sent in a payload. `same` lists the omitted duplicate fields. */
-export interface LeanOutputs {
+export interface CompactOutputs {
   outputs: ActionOutputs;
-  same?: SameOutput[];
+  same?: DuplicateOutputField[];
 }
 
 /** Removes the output fields that duplicate others. */
-export function leanOutputs(whole: ActionOutputs): LeanOutputs {
+export function compactOutputs(whole: ActionOutputs): CompactOutputs {
   const outputs = { ...whole };
-  const same: SameOutput[] = [];
+  const same: DuplicateOutputField[] = [];
   const [only, ...others] = listOf(outputs) ?? [];
-  for (const field of SINGLE) {
+  for (const field of SINGLE_REF_FIELDS) {
     if (only === undefined || others.length > 0 || !isSame(outputs[field], only)) continue;
     delete outputs[field];
     same.push(field);
@@ -39,12 +39,12 @@ export function leanOutputs(whole: ActionOutputs): LeanOutputs {
   return { outputs, ...(same.length > 0 && { same }) };
 }
 
-/** The inverse of {@link leanOutputs}. */
-export function wholeOutputs({ outputs, same = [] }: LeanOutputs): ActionOutputs {
+/** The inverse of {@link compactOutputs}. */
+export function expandOutputs({ outputs, same = [] }: CompactOutputs): ActionOutputs {
   const list = listOf(outputs);
   if (list === undefined) return outputs;
-  const said = same.map((field) => [field, field === 'resourceRefs' ? list : list[0]] as const);
-  return { ...Object.fromEntries(said), ...outputs };
+  const restored = same.map((field) => [field, field === 'resourceRefs' ? list : list[0]] as const);
+  return { ...Object.fromEntries(restored), ...outputs };
 }
 
 const listOf = ({ created, resourceRefs }: ActionOutputs): ObjectReference[] | undefined =>

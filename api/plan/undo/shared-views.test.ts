@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { OutputViews, UndoStageInput, UndoStep } from '../snapshot/run.js';
-import { shareViews, viewsOfStep } from './shared-views.js';
+import { shareViews, resolveStepViews } from './shared-views.js';
 
 const body = 'b'.repeat(1000);
 const answered: OutputViews[string] = { phase: 'Succeeded', httpResponse: { statusCode: 200, body } };
@@ -34,13 +34,13 @@ describe('outputs that the rollbacks of a stage read', () => {
     expect(shared.views).toEqual([answered]);
     expect(JSON.stringify(shared).split(body)).toHaveLength(2);
     for (const one of shared.steps) {
-      expect(viewsOfStep(shared, one)).toEqual({ ask: answered, brief: { phase: 'Skipped' } });
+      expect(resolveStepViews(shared, one)).toEqual({ ask: answered, brief: { phase: 'Skipped' } });
     }
   });
 
   it('stay inline in the steps when they are small', () => {
     const stage = stageOf([step(0, { ask: { phase: 'Succeeded' } })]);
     expect(shareViews(stage)).toBe(stage);
-    expect(viewsOfStep(stage, stage.steps[0] as UndoStep)).toEqual({ ask: { phase: 'Succeeded' } });
+    expect(resolveStepViews(stage, stage.steps[0] as UndoStep)).toEqual({ ask: { phase: 'Succeeded' } });
   });
 });

@@ -5,7 +5,7 @@ import type { OutputViews, UndoStageInput, UndoStep } from '../snapshot/run.js';
 const WORTH_SHARING_CHARACTERS = 100;
 
 /**
- * Moves the steps' large views into a list on the stage and refers to them by index. {@link viewsOfStep} restores them.
+ * Moves the steps' large views into a list on the stage and refers to them by index. {@link resolveStepViews} restores them.
  */
 export function shareViews(stage: UndoStageInput): UndoStageInput {
   const views: NonNullable<UndoStageInput['views']> = [];
@@ -29,7 +29,7 @@ export function shareViews(stage: UndoStageInput): UndoStageInput {
 }
 
 /** Returns the outputs that a step reads, including the shared ones. */
-export function viewsOfStep({ views = [] }: Pick<UndoStageInput, 'views'>, step: UndoStep): OutputViews {
+export function resolveStepViews({ views = [] }: Pick<UndoStageInput, 'views'>, step: UndoStep): OutputViews {
   const { outputs, shared = {} } = step;
   const found = Object.entries(shared).flatMap(([name, place]) => {
     const view = views[place];

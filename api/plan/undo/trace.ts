@@ -2,9 +2,9 @@
 import type { ActionOutputs, ActionStatus, ClusterActionStatus } from '../types.js';
 
 /** Reduces an action's status to what its undo needs. A large run has thousands of these in one input. */
-export function recordOf(forward: ActionStatus): ActionStatus {
+export function buildUndoRecord(forward: ActionStatus): ActionStatus {
   const { name, phase, effect, round, outputs, clusterStatuses } = forward;
-  const trace = traceOf(outputs);
+  const trace = extractEffectTrace(outputs);
   return {
     name,
     phase,
@@ -20,7 +20,7 @@ export function recordOf(forward: ActionStatus): ActionStatus {
 }
 
 /** Extracts the outputs that an action's undo needs. */
-export function traceOf(outputs: ActionOutputs | undefined): EffectTrace | undefined {
+export function extractEffectTrace(outputs: ActionOutputs | undefined): EffectTrace | undefined {
   if (outputs === undefined) return undefined;
   const { jobRef, created, priorRef, planExecutionRef, run } = outputs;
   return {
@@ -36,7 +36,7 @@ export function traceOf(outputs: ActionOutputs | undefined): EffectTrace | undef
 export type EffectTrace = Pick<ActionOutputs, 'jobRef' | 'created' | 'priorRef' | 'planExecutionRef' | 'run'>;
 
 /** Reduces the status of a per-cluster action to what the undo in one cluster needs. */
-export function recordInCluster(forward: ActionStatus, record: ClusterActionStatus): ActionStatus {
+export function buildClusterUndoRecord(forward: ActionStatus, record: ClusterActionStatus): ActionStatus {
   const { name, type, outputs } = forward;
   const created = (outputs?.created ?? []).filter((one) => one.name === record.subscription);
   // Without outputs, the undo finds the written objects by the marks on them.

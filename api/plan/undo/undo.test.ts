@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ActionInput, StageInput } from '../snapshot/run.js';
 import type { ActionStatus, StageStatus } from '../types.js';
-import { leftOf, planUndo, undoneOf } from './undo.js';
+import { listUnrevertedPositions, planUndo, listUndonePositions } from './undo.js';
 
 const retry = { limit: 0, intervalMs: 1000, backoffMultiplier: 2, maxIntervalMs: 1000 };
 const input = (name: string, more: Partial<ActionInput> = {}): ActionInput => ({
@@ -186,8 +186,8 @@ describe('planUndo', () => {
     // Hook results count neither as undone nor as left to undo.
     if (undo === undefined) throw new Error('no undo');
     for (const status of statuses) status.phase = status.name === 'end' ? 'Failed' : 'Succeeded';
-    expect(undoneOf(0, undo.status)).toEqual(['0/0/1', '0/0/2']);
-    expect(leftOf(0, undo.status)).toEqual([]);
+    expect(listUndonePositions(0, undo.status)).toEqual(['0/0/1', '0/0/2']);
+    expect(listUnrevertedPositions(0, undo.status)).toEqual([]);
   });
 
   it('runs no rollback hook if nothing was done, and undoes a rollback hook that the run itself executed', () => {

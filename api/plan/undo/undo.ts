@@ -2,9 +2,9 @@ import { traitsOf } from '../actions/traits.js';
 import { isRollbackHook, topologicalOrder } from '../order/hooks.js';
 import type { HookPosition } from '../order/hooks.js';
 import type { ActionInput, StageInput, UndoStageInput, UndoStep, WorkflowInput } from '../snapshot/run.js';
-import { undoViewsOf, viewsOf } from '../snapshot/views.js';
+import { buildUndoViews, buildForwardViews } from '../snapshot/views.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../types.js';
-import { recordOf } from './trace.js';
+import { buildUndoRecord } from './trace.js';
 
 /** An action's position as `stage/workflow/action`, the format used in `undone` and `unreverted`. */
 export const positionOf = (at: { stage: number; workflow: number; action: number }): string =>
@@ -104,13 +104,13 @@ function planWorkflow(
     const at = { ...place, action: a };
     const skip = skipReason(action, forward, undone.has(positionOf(at)));
     if (skip !== undefined || action === undefined) return { ...initial, phase: 'Skipped', ...skip };
-    const { outputs } = undoViewsOf(action, done, a);
-    const step = { at, input: forUndo(action), forward: recordOf(forward), outputs };
+    const { outputs } = buildUndoViews(action, done, a);
+    const step = { at, input: forUndo(action), forward: buildUndoRecord(forward), outputs };
     steps.push({ ...(order !== undefined && { order }), step });
     return { ...initial, phase: 'Pending' };
   });
   const hooks =
-    input !== undefined && actionStatuses.some(wasDone) ? hookSteps(place, input.actions, done) : [];
+    input !== undefined && actionStatuses.some(needsUndo) ? hookSteps(place, input.actions, done) : [];
   for (const {
     at,
     input: { name, type, hookType = '' },
@@ -166,12 +166,12 @@ function hookSteps(
   return rollbackHooks(actions, done).flatMap((a): UndoStep[] => {
     const [action, forward] = [actions[a], done[a]];
     if (action === undefined || forward === undefined) return [];
-    const { outputs, phases, packedPhases } = viewsOf(action, done, a);
+    const { outputs, phases, packedPhases } = buildForwardViews(action, done, a);
     return [
       {
         at: { ...place, action: a },
         input: forUndo(action),
-        forward: recordOf(forward),
+        forward: buildUndoRecord(forward),
         outputs,
         phases,
         ...(packedPhases !== undefined && { packedPhases }),
@@ -188,7 +188,7 @@ function forUndo(action: ActionInput): ActionInput {
 }
 
 /** Whether the action has an effect to undo, even if only a hook can undo it. */
-const wasDone = (status: ActionStatus): boolean =>
+const needsUndo = (status: ActionStatus): boolean =>
   status.phase === 'Pending' || status.reason === 'NoRollback';
 
 /**
@@ -228,8 +228,8 @@ function withHooks(steps: readonly UndoStep[], hooks: readonly (readonly UndoSte
   }
   // In a workflow without steps, no action can be undone automatically and only the hooks run. The last workflow goes
   // first.
-  const alone = [...hooks.keys()].filter((workflow) => !begun.has(workflow)).reverse();
-  return [...all, ...alone.flatMap((workflow) => [...of(workflow, 'pre'), ...of(workflow, 'post')])];
+  const hookOnly = [...hooks.keys()].filter((workflow) => !begun.has(workflow)).reverse();
+  return [...all, ...hookOnly.flatMap((workflow) => [...of(workflow, 'pre'), ...of(workflow, 'post')])];
 }
 
 /** Skip reasons which mean that an item needs no undo or has already been undone. */
@@ -248,15 +248,17 @@ function positions(index: number, status: StageStatus, wanted: (action: ActionSt
 }
 
 /** Positions in a stage that this revert or an earlier one has undone. */
-export const undoneOf = (index: number, status: StageStatus): string[] =>
+export const listUndonePositions = (index: number, status: StageStatus): string[] =>
   positions(index, status, (action) => action.phase === 'Succeeded' || action.reason === 'AlreadyUndone');
 
 /** Positions in a stage whose effect remains. */
-export const leftOf = (index: number, status: StageStatus): string[] =>
+export const listUnrevertedPositions = (index: number, status: StageStatus): string[] =>
   positions(index, status, (action) => !isUndone(action));
 
 /** What a revert has undone and what it has not, as the bridge records it. */
-export const reportOf = (stages: readonly StageStatus[]): { undone: string[]; unreverted: string[] } => ({
-  undone: stages.flatMap((stage, index) => undoneOf(index, stage)),
-  unreverted: stages.flatMap((stage, index) => leftOf(index, stage)),
+export const buildRevertReport = (
+  stages: readonly StageStatus[],
+): { undone: string[]; unreverted: string[] } => ({
+  undone: stages.flatMap((stage, index) => listUndonePositions(index, stage)),
+  unreverted: stages.flatMap((stage, index) => listUnrevertedPositions(index, stage)),
 });

@@ -4,7 +4,7 @@ import {
   MAX_RETRY_INTERVAL_MS,
   MAX_TIMEOUT_MS,
   operationOf,
-  perClusterOf,
+  resolvePerClusterOptions,
   rollbackOf,
   timeoutOf,
 } from '../actions/action-defaults.js';
@@ -15,7 +15,7 @@ import {
   descriptorOf,
   findDescriptor,
   isActionType,
-  typesWhere,
+  filterActionTypes,
 } from '../actions/table.js';
 import { isStepType, traitsOf } from '../actions/traits.js';
 import { formatDuration, parseDuration } from '../../core/duration.js';
@@ -25,7 +25,7 @@ import type { Problem } from '../../core/problem.js';
 import { rollbackSchema } from '../schema/actions/action.js';
 import type { Action, ActionType, RetryPolicy } from '../types.js';
 import { checkWhen } from '../when/when.js';
-import { error, readField, show, warning } from '../../core/fields.js';
+import { error, readField, formatFieldValue, warning } from '../../core/fields.js';
 import { checkName } from './names.js';
 import { isTemplated } from './sample.js';
 
@@ -46,7 +46,13 @@ function checkHookType({ hookType, type }: Action, path: string): Problem[] {
   if (isUnset(hookType)) return [];
   const hook = hookOf({ hookType });
   if (hook === undefined) {
-    return [error(path, 'InvalidField', `is ${show(hookType)}; must be one of ${HOOK_TYPES.join(', ')}`)];
+    return [
+      error(
+        path,
+        'InvalidField',
+        `is ${formatFieldValue(hookType)}; must be one of ${HOOK_TYPES.join(', ')}`,
+      ),
+    ];
   }
   const descriptor = findDescriptor(type);
   if (hook.mode !== 'Rollback' || descriptor?.asksPerson !== true) return [];
@@ -91,7 +97,7 @@ function checkSite({ site, type }: Action, path: string): Problem[] {
   const { fallbackAfter } = site;
   const ms = parseDuration(fallbackAfter ?? '') ?? 0;
   if (fallbackAfter !== undefined && (ms < 1000 || ms > MAX_TIMEOUT_MS)) {
-    const message = `is ${show(fallbackAfter)}; must be a duration from 1s to 720h, such as 30s`;
+    const message = `is ${formatFieldValue(fallbackAfter)}; must be a duration from 1s to 720h, such as 30s`;
     return [error(`${path}.fallbackAfter`, 'InvalidField', message)];
   }
   return isActionType(type) && isStepType(type)
@@ -106,7 +112,7 @@ function checkSite({ site, type }: Action, path: string): Problem[] {
 }
 
 function checkUnknownType(type: string, path: string): Problem[] {
-  const message = `is ${show(type)}; must be one of ${ACTION_TYPES.join(', ')}`;
+  const message = `is ${formatFieldValue(type)}; must be one of ${ACTION_TYPES.join(', ')}`;
   return [error(`${path}.type`, 'InvalidField', message)];
 }
 
@@ -116,31 +122,35 @@ function checkPerCluster(action: Action, path: string): Problem[] {
   const problems: Problem[] = [];
   const where = `${path}.clusterExecutionMode`;
   if (!isUnset(mode) && !CLUSTER_EXECUTION_MODES.includes(mode ?? '')) {
-    const message = `is ${show(mode)}; must be one of ${CLUSTER_EXECUTION_MODES.join(', ')}`;
+    const message = `is ${formatFieldValue(mode)}; must be one of ${CLUSTER_EXECUTION_MODES.join(', ')}`;
     problems.push(error(where, 'InvalidField', message));
   } else if (mode === 'PerCluster' && findDescriptor(type)?.perCluster !== true) {
     problems.push(
-      warning(where, 'IgnoredField', hasEffectOn(typesWhere(({ perCluster }) => perCluster === true))),
+      warning(
+        where,
+        'IgnoredField',
+        appliesOnlyTo(filterActionTypes(({ perCluster }) => perCluster === true)),
+      ),
     );
   } else if (mode === 'PerCluster' && waitReady !== true) {
     const message =
       'applies only with waitReady: true; without it, one Subscription is written for all clusters';
     problems.push(warning(where, 'IgnoredField', message));
   }
-  if (maxConcurrentClusters !== undefined && perClusterOf(action) === undefined) {
+  if (maxConcurrentClusters !== undefined && resolvePerClusterOptions(action) === undefined) {
     const message = 'applies only with clusterExecutionMode: PerCluster';
     problems.push(warning(`${path}.maxConcurrentClusters`, 'IgnoredField', message));
   }
   return problems;
 }
 
-const hasEffectOn = (types: readonly string[]): string =>
+const appliesOnlyTo = (types: readonly string[]): string =>
   `applies only to type${types.length === 1 ? '' : 's'} ${types.join(' and ')}`;
 
 function checkTarget({ target, type }: Action, path: string): Problem[] {
   if (target === undefined) return [];
   if (isActionType(type) && descriptorOf(type).targetable !== true) {
-    const allowed = typesWhere(({ targetable }) => targetable === true);
+    const allowed = filterActionTypes(({ targetable }) => targetable === true);
     const message = `is set, but an action of type ${type} acts only on its own cluster; only ${allowed.join(', ')} support a target: remove it`;
     return [error(path, 'UnsupportedField', message)];
   }
@@ -158,7 +168,7 @@ function checkBlocks(action: Action, type: ActionType, path: string): Problem[] 
       warning(`${path}.${field}`, 'IgnoredField', `is ignored because the action has type ${type}`),
     );
   if (action.waitReady === true && descriptor.waitsReady !== true) {
-    const message = hasEffectOn(typesWhere(({ waitsReady }) => waitsReady === true).reverse());
+    const message = appliesOnlyTo(filterActionTypes(({ waitsReady }) => waitsReady === true).reverse());
     problems.push(warning(`${path}.waitReady`, 'IgnoredField', message));
   }
   const block = blockOf(action);
@@ -174,7 +184,7 @@ function checkOperation(action: Action, type: ActionType, path: string): Problem
   const operation = operationOf(action);
   if (allowed === undefined || operation === undefined || isTemplated(operation)) return [];
   if (allowed.includes(operation)) return [];
-  const message = `is ${show(operation)}; must be one of ${allowed.join(', ')}`;
+  const message = `is ${formatFieldValue(operation)}; must be one of ${allowed.join(', ')}`;
   return [error(`${path}.${field}.operation`, 'InvalidField', message)];
 }
 
@@ -187,7 +197,7 @@ function checkTimes(action: Action, path: string): Problem[] {
     const least = field === 'timeout' ? 0 : 1;
     if (ms === undefined || ms < least || ms > MAX_TIMEOUT_MS) {
       const none = field === 'timeout' ? ', or 0s for none' : '';
-      const message = `is ${show(text)}; must be a duration above 0 and at most 720h, such as 30s, 5m or 1h30m${none}`;
+      const message = `is ${formatFieldValue(text)}; must be a duration above 0 and at most 720h, such as 30s, 5m or 1h30m${none}`;
       problems.push(error(`${path}.${field}`, 'InvalidField', message));
     }
   }
@@ -210,13 +220,17 @@ function checkRetry(policy: RetryPolicy | undefined, path: string): Problem[] {
       error(
         `${path}.interval`,
         'InvalidField',
-        `is ${show(interval)}; must be a duration such as 500ms, 5s or 1m`,
+        `is ${formatFieldValue(interval)}; must be a duration such as 500ms, 5s or 1m`,
       ),
     );
   }
   if (ms !== undefined && ms > MAX_RETRY_INTERVAL_MS) {
     problems.push(
-      warning(`${path}.interval`, 'SuspectField', `is ${show(interval)}; retry delays are capped at 5m`),
+      warning(
+        `${path}.interval`,
+        'SuspectField',
+        `is ${formatFieldValue(interval)}; retry delays are capped at 5m`,
+      ),
     );
   }
   if (backoffMultiplier !== undefined) {
@@ -225,7 +239,7 @@ function checkRetry(policy: RetryPolicy | undefined, path: string): Problem[] {
         ? NaN
         : Number(backoffMultiplier);
     if (!(number >= 1 && number <= MAX_MULTIPLIER)) {
-      const message = `is ${show(backoffMultiplier)}; must be a number from 1 to ${MAX_MULTIPLIER}`;
+      const message = `is ${formatFieldValue(backoffMultiplier)}; must be a number from 1 to ${MAX_MULTIPLIER}`;
       problems.push(error(`${path}.backoffMultiplier`, 'InvalidField', message));
     }
   }
@@ -235,7 +249,7 @@ function checkRetry(policy: RetryPolicy | undefined, path: string): Problem[] {
 /** Validates the custom rollback (S5.47). */
 function checkRollback(action: Action, path: string): Problem[] {
   const where = `${path}.rollback`;
-  if (action.rollback === undefined) return missingRollback(action, path);
+  if (action.rollback === undefined) return checkMissingRollback(action, path);
   const read = readField(rollbackSchema, action.rollback, where);
   if (!read.ok) return read.problems;
   const rollback = rollbackOf({ ...action, rollback: read.value });
@@ -252,7 +266,7 @@ function checkRollback(action: Action, path: string): Problem[] {
   return problems;
 }
 
-function missingRollback(action: Action, path: string): Problem[] {
+function checkMissingRollback(action: Action, path: string): Problem[] {
   const { type } = action;
   if (!isActionType(type)) return [];
   const descriptor = descriptorOf(type);

@@ -2,14 +2,14 @@
 import { isObject } from '../../core/json.js';
 import type { Problem } from '../../core/problem.js';
 import { renderDocuments } from '../template/render.js';
-import { error, show, warning } from '../../core/fields.js';
-import { isTemplated, trySample } from './sample.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { isTemplated, tryRenderSample } from './sample.js';
 
 const OVERRIDE_TYPES = ['JSONPatch', 'MergePatch', 'Helm'];
 const SELECTOR_OPERATORS = ['In', 'NotIn', 'Exists', 'DoesNotExist'];
 
 /** Rejects flat fields next to a nested `spec`, because it would be ambiguous which one applies. */
-export function checkOneForm(block: object, flat: readonly string[], path: string): Problem[] {
+export function checkFlatOrNested(block: object, flat: readonly string[], path: string): Problem[] {
   const fields = block as Record<string, unknown>;
   const used = flat.filter((field) => fields[field] !== undefined);
   if (fields.spec === undefined || used.length === 0) return [];
@@ -26,7 +26,7 @@ export function checkOverrideBody(
   const operation = written || 'Create';
   const problems: Problem[] = [];
   if (operation === 'Create' && !isObject(body.feed)) {
-    const message = `is ${show(body.feed)}; operation Create needs the resource to override`;
+    const message = `is ${formatFieldValue(body.feed)}; operation Create needs the resource to override`;
     problems.push(error(`${path}.feed`, 'InvalidField', message));
   }
   if (body.overridePolicy === 'ApplyLater') {
@@ -45,10 +45,11 @@ export function checkOverrideBody(
 function checkOverrides(overrides: unknown, path: string): Problem[] {
   if (overrides === undefined) return [];
   if (!Array.isArray(overrides))
-    return [error(path, 'InvalidField', `is ${show(overrides)}; must be a list`)];
+    return [error(path, 'InvalidField', `is ${formatFieldValue(overrides)}; must be a list`)];
   return (overrides as unknown[]).flatMap((override, index) => {
     const where = `${path}[${index}]`;
-    if (!isObject(override)) return [error(where, 'InvalidField', `is ${show(override)}; must be an object`)];
+    if (!isObject(override))
+      return [error(where, 'InvalidField', `is ${formatFieldValue(override)}; must be an object`)];
     return checkOverride(override, where);
   });
 }
@@ -56,24 +57,32 @@ function checkOverrides(overrides: unknown, path: string): Problem[] {
 function checkOverride(override: Record<string, unknown>, path: string): Problem[] {
   const { type, value } = override;
   const problems: Problem[] = [];
-  const isOpen = typeof type === 'string' && isTemplated(type);
+  const isTemplatedType = typeof type === 'string' && isTemplated(type);
   // Later Clusternet releases also support the two field types.
   const known = [...OVERRIDE_TYPES, 'FieldJSONPatch', 'FieldMergePatch'];
-  if (typeof type !== 'string' || (!isOpen && !known.includes(type))) {
+  if (typeof type !== 'string' || (!isTemplatedType && !known.includes(type))) {
     problems.push(
-      error(`${path}.type`, 'InvalidField', `is ${show(type)}; must be one of ${OVERRIDE_TYPES.join(', ')}`),
+      error(
+        `${path}.type`,
+        'InvalidField',
+        `is ${formatFieldValue(type)}; must be one of ${OVERRIDE_TYPES.join(', ')}`,
+      ),
     );
   }
-  if (override.overrideChart !== undefined && type !== 'Helm' && !isOpen) {
+  if (override.overrideChart !== undefined && type !== 'Helm' && !isTemplatedType) {
     problems.push(warning(`${path}.overrideChart`, 'IgnoredField', 'applies only to type Helm'));
   }
   if (typeof value !== 'string') {
     problems.push(
-      error(`${path}.value`, 'InvalidField', `is ${show(value)}; must be a string of YAML or JSON`),
+      error(
+        `${path}.value`,
+        'InvalidField',
+        `is ${formatFieldValue(value)}; must be a string of YAML or JSON`,
+      ),
     );
     return problems;
   }
-  const sample = trySample(`${path}.value`, [value], (scope) => renderDocuments(value, scope));
+  const sample = tryRenderSample(`${path}.value`, [value], (scope) => renderDocuments(value, scope));
   if ('problems' in sample) return [...problems, ...sample.problems];
   const [content, ...more] = sample.value;
   const wantsList = type === 'JSONPatch' || type === 'FieldJSONPatch';
@@ -85,7 +94,7 @@ function checkOverride(override: Record<string, unknown>, path: string): Problem
         error(
           `${path}.value`,
           'InvalidOverride',
-          `contains ${show(content)}; ${type} needs ${wanted}, so Clusternet would deploy nothing to the cluster`,
+          `contains ${formatFieldValue(content)}; ${type} needs ${wanted}, so Clusternet would deploy nothing to the cluster`,
         ),
       );
     }
@@ -96,7 +105,9 @@ function checkOverride(override: Record<string, unknown>, path: string): Problem
 /** Validates a cluster label selector. */
 export function checkAffinity(affinity: unknown, path: string): Problem[] {
   if (!isObject(affinity)) {
-    return [error(path, 'InvalidField', `is ${show(affinity)}; must be a cluster label selector`)];
+    return [
+      error(path, 'InvalidField', `is ${formatFieldValue(affinity)}; must be a cluster label selector`),
+    ];
   }
   const { matchLabels, matchExpressions } = affinity;
   const isEmpty = (value: unknown): boolean =>
@@ -111,35 +122,49 @@ export function checkAffinity(affinity: unknown, path: string): Problem[] {
 
 function checkSelector(matchLabels: unknown, matchExpressions: unknown, path: string): Problem[] {
   const problems: Problem[] = [];
-  if (!isAbsent(matchLabels) && !(isObject(matchLabels) && Object.values(matchLabels).every(isText))) {
+  if (!isAbsent(matchLabels) && !(isObject(matchLabels) && Object.values(matchLabels).every(isString))) {
     problems.push(
-      error(`${path}.matchLabels`, 'InvalidField', `is ${show(matchLabels)}; must be a map of strings`),
+      error(
+        `${path}.matchLabels`,
+        'InvalidField',
+        `is ${formatFieldValue(matchLabels)}; must be a map of strings`,
+      ),
     );
   }
   if (isAbsent(matchExpressions)) return problems;
   if (!Array.isArray(matchExpressions)) {
     problems.push(
-      error(`${path}.matchExpressions`, 'InvalidField', `is ${show(matchExpressions)}; must be a list`),
+      error(
+        `${path}.matchExpressions`,
+        'InvalidField',
+        `is ${formatFieldValue(matchExpressions)}; must be a list`,
+      ),
     );
     return problems;
   }
   for (const [index, expression] of (matchExpressions as unknown[]).entries()) {
     const where = `${path}.matchExpressions[${index}]`;
     const { key, operator, values } = isObject(expression) ? expression : {};
-    if (!isText(key))
-      problems.push(error(`${where}.key`, 'InvalidField', `is ${show(key)}; must be a label key`));
-    if (!isText(operator) || !(isTemplated(operator) || SELECTOR_OPERATORS.includes(operator))) {
-      const message = `is ${show(operator)}; must be one of ${SELECTOR_OPERATORS.join(', ')}`;
+    if (!isString(key))
+      problems.push(
+        error(`${where}.key`, 'InvalidField', `is ${formatFieldValue(key)}; must be a label key`),
+      );
+    if (!isString(operator) || !(isTemplated(operator) || SELECTOR_OPERATORS.includes(operator))) {
+      const message = `is ${formatFieldValue(operator)}; must be one of ${SELECTOR_OPERATORS.join(', ')}`;
       problems.push(error(`${where}.operator`, 'InvalidField', message));
     }
     if ((operator === 'In' || operator === 'NotIn') && !(Array.isArray(values) && values.length > 0)) {
       problems.push(
-        error(`${where}.values`, 'InvalidField', `is ${show(values)}; ${operator} needs at least one value`),
+        error(
+          `${where}.values`,
+          'InvalidField',
+          `is ${formatFieldValue(values)}; ${operator} needs at least one value`,
+        ),
       );
     }
   }
   return problems;
 }
 
-const isText = (value: unknown): value is string => typeof value === 'string';
+const isString = (value: unknown): value is string => typeof value === 'string';
 const isAbsent = (value: unknown): boolean => value === undefined || value === null;

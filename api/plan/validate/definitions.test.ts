@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Shape } from '../../core/shape.js';
 import type { Action, DRWorkflow } from '../types.js';
-import { checkDefinitions, kindsWritten } from './definitions.js';
+import { checkDefinitions, listWrittenKinds } from './definitions.js';
 
 const text: Shape = { type: 'string' };
 const configMap: Shape = {
@@ -81,7 +81,7 @@ describe("validation against the cluster's schemas", () => {
       name: 'a',
       ...resource('{apiVersion: v1, kind: ConfigMap}\n---\n{apiVersion: v1, kind: ConfigMap}'),
     };
-    expect(kindsWritten({ metadata: { name: 'w' }, spec: { actions: [action] } })).toEqual([
+    expect(listWrittenKinds({ metadata: { name: 'w' }, spec: { actions: [action] } })).toEqual([
       { apiVersion: 'v1', kind: 'ConfigMap' },
     ]);
   });

@@ -3,19 +3,19 @@ import { blockOf, rollbackOf } from '../actions/action-defaults.js';
 import type { WrittenObject } from '../actions/descriptor.js';
 import { findDescriptor } from '../actions/table.js';
 import { isObject } from '../../core/json.js';
-import { nearNames } from '../../core/near.js';
+import { findSimilarNames } from '../../core/near.js';
 import type { Problem } from '../../core/problem.js';
-import { faultsIn } from '../../core/shape.js';
-import type { Definitions, ShapeFault } from '../../core/shape.js';
+import { findShapeMismatches } from '../../core/shape.js';
+import type { ShapeLookup, ShapeMismatch } from '../../core/shape.js';
 import type { Action, DRWorkflow } from '../types.js';
-import { error, member, show, warning } from '../../core/fields.js';
+import { error, childPath, formatFieldValue, warning } from '../../core/fields.js';
 import { isSample } from './sample.js';
-import { NO_TEXT_HINT } from '../../core/yaml-hints.js';
+import { QUOTE_STRING_HINT } from '../../core/yaml-hints.js';
 
 /** The kinds of the objects that a workflow writes to its own cluster. */
-export function kindsWritten(workflow: DRWorkflow): { apiVersion: string; kind: string }[] {
+export function listWrittenKinds(workflow: DRWorkflow): { apiVersion: string; kind: string }[] {
   const kinds = new Map(
-    objectsOf(workflow).map(({ object: { apiVersion, kind } }) => [
+    listWrittenObjects(workflow).map(({ object: { apiVersion, kind } }) => [
       `${String(apiVersion)} ${String(kind)}`,
       { apiVersion: String(apiVersion), kind: String(kind) },
     ]),
@@ -30,15 +30,15 @@ export function kindsWritten(workflow: DRWorkflow): { apiVersion: string; kind: 
  *
  * @param workflow a workflow that has passed `validateWorkflow`
  */
-export function checkDefinitions(workflow: DRWorkflow, definitions: Definitions): Problem[] {
-  const written = objectsOf(workflow);
+export function checkDefinitions(workflow: DRWorkflow, definitions: ShapeLookup): Problem[] {
+  const written = listWrittenObjects(workflow);
   const defined = new Set(written.map(({ object }) => definedBy(object)));
   return written.flatMap(({ path, which, object, isLenient, isStrategic }) => {
     const { apiVersion, kind } = object;
     const shape = definitions(String(apiVersion), String(kind));
     if (shape === undefined || defined.has(groupKind(String(apiVersion).split('/')[0], kind))) return [];
-    return faultsIn(object, shape, { isOpen: isSample, isStrategic }).map((fault) => {
-      const message = `${which}${describe(fault, object)}`;
+    return findShapeMismatches(object, shape, { isOpen: isSample, isStrategic }).map((fault) => {
+      const message = `${which}${describeShapeFault(fault, object)}`;
       return fault.kind === 'unknown' && isLenient
         ? warning(path, 'UnknownField', `${message}; the API server drops it`)
         : error(path, fault.kind === 'unknown' ? 'UnknownField' : 'InvalidManifest', message);
@@ -54,19 +54,19 @@ function definedBy({ kind, spec }: Record<string, unknown>): string | undefined 
   return groupKind(spec.group, spec.names.kind);
 }
 
-function describe(fault: ShapeFault, { kind, apiVersion }: Record<string, unknown>): string {
-  const where = fault.path.reduce<string>(member, '');
+function describeShapeFault(fault: ShapeMismatch, { kind, apiVersion }: Record<string, unknown>): string {
+  const where = fault.path.reduce<string>(childPath, '');
   if (fault.kind === 'unknown') {
-    const near = nearNames(String(fault.path.at(-1)), fault.known, 1);
+    const near = findSimilarNames(String(fault.path.at(-1)), fault.known, 1);
     const hint = near[0] === undefined ? '' : `; did you mean ${near[0]}?`;
     return `${where} is not a field of ${String(kind)} (${String(apiVersion)})${hint}`;
   }
-  const found = kind === 'Secret' ? 'something else' : show(fault.value);
-  const hint = fault.wanted === 'string' ? `: ${NO_TEXT_HINT}` : '';
-  return `${where} is ${found}; must be ${WORDS[fault.wanted]}${hint}`;
+  const found = kind === 'Secret' ? 'something else' : formatFieldValue(fault.value);
+  const hint = fault.wanted === 'string' ? `: ${QUOTE_STRING_HINT}` : '';
+  return `${where} is ${found}; must be ${TYPE_NAMES[fault.wanted]}${hint}`;
 }
 
-const WORDS = {
+const TYPE_NAMES = {
   map: 'a map',
   list: 'a list',
   string: 'a string',
@@ -75,7 +75,7 @@ const WORDS = {
   number: 'a number',
 } as const;
 
-function objectsOf({ spec }: DRWorkflow): WrittenObject[] {
+function listWrittenObjects({ spec }: DRWorkflow): WrittenObject[] {
   return spec.actions.flatMap((action, index) => {
     const path = `spec.actions[${index}]`;
     const rollback = rollbackOf(action);

@@ -1,11 +1,11 @@
 import { isObject } from '../../core/json.js';
-import { literalPlaceholders, mergeParameters } from '../template/parameters.js';
+import { warnAboutLiteralPlaceholders, mergeParameters } from '../template/parameters.js';
 import type { Problem } from '../../core/problem.js';
 import { executionSpecSchema } from '../schema/execution.js';
 import type { DRPlanExecutionSpec } from '../types.js';
-import { error, show, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { checkName, checkReferable } from './names.js';
-import { checkReadable } from './readable.js';
+import { validateSpecLeniently } from './readable.js';
 
 /**
  * The maximum start deadline of a new execution: seven days. With a longer one, an execution stored in Git could start
@@ -21,7 +21,7 @@ export function validateNewExecutionSpec(execution: unknown): Problem[] {
   const spec = isObject(execution) && isObject(execution.spec) ? execution.spec : {};
   const { startDeadlineSeconds: seconds } = spec;
   if (typeof seconds !== 'number' || seconds <= MAX_START_DEADLINE_SECONDS) return problems;
-  const message = `is ${show(seconds)}; must be at most ${MAX_START_DEADLINE_SECONDS} (7 days), so that a run cannot start long after it was requested; to run the plan later, create the execution later`;
+  const message = `is ${formatFieldValue(seconds)}; must be at most ${MAX_START_DEADLINE_SECONDS} (7 days), so that a run cannot start long after it was requested; to run the plan later, create the execution later`;
   return [...problems, error('spec.startDeadlineSeconds', 'InvalidField', message)];
 }
 
@@ -30,7 +30,7 @@ export function validateNewExecutionSpec(execution: unknown): Problem[] {
  * when it starts. Accepts any value: a malformed one yields problems, never an exception.
  */
 export function validateExecutionSpec(execution: unknown): Problem[] {
-  return checkReadable(
+  return validateSpecLeniently(
     { schema: executionSpecSchema, kind: 'DRPlanExecution' },
     execution,
     checkExecutionSpec,
@@ -43,7 +43,7 @@ function checkExecutionSpec(spec: DRPlanExecutionSpec): Problem[] {
     ...checkName(spec.planRef, 'spec.planRef', 'subdomain'),
     ...checkReferable(spec.params ?? [], 'spec.params', 'parameter'),
     ...problems,
-    ...literalPlaceholders(spec.params ?? [], 'spec.params'),
+    ...warnAboutLiteralPlaceholders(spec.params ?? [], 'spec.params'),
     ...checkRequestedAt(spec),
     ...checkMode(spec),
     ...(spec.operationType === 'Revert' ? checkRevert(spec) : checkExecute(spec)),
@@ -56,7 +56,7 @@ const TIME = /^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(\.\d{1,9})?([Zz]|[+-]\d\d:\d\d)
 function checkRequestedAt({ requestedAt }: DRPlanExecutionSpec): Problem[] {
   if (requestedAt === undefined) return [];
   if (TIME.test(requestedAt) && !Number.isNaN(Date.parse(requestedAt))) return [];
-  const message = `is ${show(requestedAt)}; must be a time such as 2026-03-01T02:00:00Z`;
+  const message = `is ${formatFieldValue(requestedAt)}; must be a time such as 2026-03-01T02:00:00Z`;
   return [error('spec.requestedAt', 'InvalidField', message)];
 }
 

@@ -1,6 +1,6 @@
 import { findPlaceholders } from '../template/placeholders.js';
 import type { Problem } from '../../core/problem.js';
-import { error, show, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { isTemplated } from './sample.js';
 
 const LABEL = /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/;
@@ -30,14 +30,14 @@ export function checkName(name: string | undefined, path: string, form: 'label' 
     error(
       path,
       'InvalidName',
-      `is ${show(name)}; a name has at most ${max} lowercase letters, digits, "-"${dots} and must start and end with a letter or digit`,
+      `is ${formatFieldValue(name)}; a name has at most ${max} lowercase letters, digits, "-"${dots} and must start and end with a letter or digit`,
     ),
   ];
 }
 
 /** The message for a name that is too long regardless of its placeholders' values. */
 const tooLong = (name: string, fixed: number, max: number): string =>
-  `is ${show(name)}; it has ${fixed} characters excluding placeholders, but the limit is ${max}: shorten it`;
+  `is ${formatFieldValue(name)}; it has ${fixed} characters excluding placeholders, but the limit is ${max}: shorten it`;
 
 /** The number of characters outside placeholders. */
 function fixedLength(text: string): number {
@@ -70,7 +70,7 @@ export function checkReferable(items: readonly { name: string }[], path: string,
           warning(
             `${path}[${index}].name`,
             'SuspectName',
-            `${what} ${show(name)} cannot be used in placeholders, which allow only letters, digits, "_" and "-"`,
+            `${what} ${formatFieldValue(name)} cannot be used in placeholders, which allow only letters, digits, "_" and "-"`,
           ),
         ],
   );

@@ -3,7 +3,7 @@ import type { Action, DRPlan, DRWorkflow } from '../types.js';
 import { validatePlan } from './plan.js';
 
 /** Maps each plan name to the plans that its single workflow runs. */
-type World = Record<string, string[]>;
+type PlanGraph = Record<string, string[]>;
 
 const nest = (name: string): Action => ({ name: `run-${name.length}`, type: 'Plan', plan: { name } });
 
@@ -14,12 +14,12 @@ function workflowOf(names: readonly string[], more: Partial<DRWorkflow['spec']> 
 }
 
 function check(
-  world: World,
+  graph: PlanGraph,
   name: string,
   more: { invalid?: string[]; spec?: object; workflow?: object } = {},
 ) {
   const plan = (of: string): DRPlan | undefined =>
-    world[of] === undefined
+    graph[of] === undefined
       ? undefined
       : {
           metadata: { name: of, namespace: 'dr' },
@@ -30,7 +30,7 @@ function check(
     plan(name),
     (namespace, of) => ({
       metadata: { name: of, namespace },
-      spec: workflowOf(world[of] ?? [], of === name ? more.workflow : {}),
+      spec: workflowOf(graph[of] ?? [], of === name ? more.workflow : {}),
     }),
     { plan: (_, of) => plan(of) },
   );
@@ -53,12 +53,12 @@ describe('a plan with nested plans', () => {
     ]);
   });
 
-  it.each<[string, World, string]>([
+  it.each<[string, PlanGraph, string]>([
     ['itself', { a: ['a'] }, 'a → a'],
     ['itself indirectly', { a: ['b'], b: ['x', 'c'], c: ['a'], x: [] }, 'a → b → c → a'],
     ['plans that form a cycle', { a: ['b'], b: ['c'], c: ['b'] }, 'a → b → c → b'],
-  ])('must not run %s [S3.58]', (_, world, chain) => {
-    const found = check(world, 'a');
+  ])('must not run %s [S3.58]', (_, graph, chain) => {
+    const found = check(graph, 'a');
     expect(found).toMatchObject([{ severity: 'error', reason: 'PlanCycle', path: PATH }]);
     expect(found[0]?.message).toContain(chain);
   });
@@ -100,14 +100,14 @@ describe('a plan with nested plans', () => {
 
   it('is validated quickly even if many paths lead to the same plan', () => {
     const names = ['a', 'b', 'c', 'd', 'e', 'f'];
-    const world = Object.fromEntries(
+    const graph = Object.fromEntries(
       names.map((name, level) => [
         name,
         Array.from({ length: 30 }, () => names[level + 1] ?? '').filter(Boolean),
       ]),
     );
-    const began = Date.now();
-    expect(check(world, 'a')).toEqual([]);
-    expect(Date.now() - began).toBeLessThan(3000);
+    const startedAt = Date.now();
+    expect(check(graph, 'a')).toEqual([]);
+    expect(Date.now() - startedAt).toBeLessThan(3000);
   });
 });

@@ -1,5 +1,5 @@
-import { nestedPlans, nestedPlansOf } from '../order/nested-plans.js';
-import type { NestedUse, WorkflowSpecLookup } from '../order/nested-plans.js';
+import { findNestedPlans, findNestedPlansInSpec } from '../order/nested-plans.js';
+import type { NestedPlanUse, WorkflowSpecLookup } from '../order/nested-plans.js';
 import { MAX_NESTING } from '../order/nesting.js';
 import type { Problem } from '../../core/problem.js';
 import type { DRPlan, DRPlanSpec } from '../types.js';
@@ -10,7 +10,7 @@ export type PlanLookup = (namespace: string, name: string) => DRPlan | undefined
 /**
  * Limits the plans visited in one validation. Chains are short, but shared nested plans can be reached by many paths.
  */
-const MAX_LOOKS = 1000;
+const MAX_VISITS = 1000;
 
 /**
  * Validates a plan's nested plans: they must exist (`NestedPlanNotFound`), not be Invalid (`NestedPlanInvalid`), not
@@ -22,18 +22,18 @@ export function checkNesting(
   lookups: { workflow: WorkflowSpecLookup; plan: PlanLookup },
 ): Problem[] {
   const { namespace, name: root } = plan;
-  const known = new Map<string, NestedUse[]>();
-  const usesOf = (name: string): NestedUse[] => {
+  const known = new Map<string, NestedPlanUse[]>();
+  const usesOf = (name: string): NestedPlanUse[] => {
     let uses = known.get(name);
     if (uses === undefined) {
       const other = name === root ? undefined : lookups.plan(namespace, name);
-      if (name === root) uses = nestedPlansOf(plan, lookups.workflow);
-      else uses = other === undefined ? [] : nestedPlans(other, lookups.workflow);
+      if (name === root) uses = findNestedPlansInSpec(plan, lookups.workflow);
+      else uses = other === undefined ? [] : findNestedPlans(other, lookups.workflow);
       known.set(name, uses);
     }
     return uses;
   };
-  let left = MAX_LOOKS;
+  let remainingVisits = MAX_VISITS;
 
   /** Finds a cycle or excessive depth below one use, and reports the chain that leads to it. */
   function walk(above: readonly string[], name: string): { reason: string; message: string } | undefined {
@@ -49,8 +49,8 @@ export function checkNesting(
     // A name that depends on the execution is not followed, because it may resolve to a different plan.
     const next = new Set(usesOf(name).flatMap((use) => (use.fixed ? [use.name] : [])));
     for (const below of next) {
-      left -= 1;
-      if (left < 0) return undefined;
+      remainingVisits -= 1;
+      if (remainingVisits < 0) return undefined;
       const found = walk(chain, below);
       if (found !== undefined) return found;
     }
@@ -58,13 +58,13 @@ export function checkNesting(
   }
 
   return usesOf(root).flatMap(({ name, fixed, path }) => {
-    const found = walk([root], name) ?? checkOne(lookups.plan(namespace, name), namespace, name);
+    const found = walk([root], name) ?? checkNestedPlan(lookups.plan(namespace, name), namespace, name);
     if (found === undefined) return [];
     return [(fixed ? error : warning)(path, found.reason, found.message)];
   });
 }
 
-function checkOne(
+function checkNestedPlan(
   plan: DRPlan | undefined,
   namespace: string,
   name: string,

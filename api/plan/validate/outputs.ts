@@ -7,7 +7,7 @@ import type { Problem } from '../../core/problem.js';
 import { actionOutputsSchema } from '../schema/execution.js';
 import type { Action } from '../types.js';
 import { error } from '../../core/fields.js';
-import { textsOf } from './sample.js';
+import { collectStrings } from './sample.js';
 
 /** Maps each type-specific output to the action type that has it. */
 const OWNERS: ReadonlyMap<string, string> = new Map(
@@ -33,46 +33,50 @@ export function checkOutputFields(actions: readonly Action[], path: string): Pro
   return places.flatMap(({ step, where }) => {
     const field = findDescriptor(step.type)?.field;
     if (field === undefined) return [];
-    const found = textsOf(blockOf(step)).flatMap((text) => findPlaceholders(text).placeholders);
+    const found = collectStrings(blockOf(step)).flatMap((text) => findPlaceholders(text).placeholders);
     return found.flatMap(({ reference, fallback, text }): Problem[] => {
       if (reference.kind !== 'output' || fallback !== undefined) return [];
       const type = types.get(reference.action);
-      const fault = type === undefined ? undefined : faultOf(reference.path, type);
+      const fault = type === undefined ? undefined : findOutputPathProblem(reference.path, type);
       return fault === undefined ? [] : [error(`${where}.${field}`, 'UndefinedOutput', `${text}: ${fault}`)];
     });
   });
 }
 
-function faultOf(path: readonly string[], type: string): string | undefined {
+function findOutputPathProblem(path: readonly string[], type: string): string | undefined {
   const [first = '', ...rest] = path;
   if (first === 'phase') return rest.length === 0 ? undefined : 'phase is a string and has no fields';
-  const isOpen = (name: string): boolean => (OWNERS.get(name) ?? type) === type;
-  const known = Object.keys(actionOutputsSchema.shape).filter(isOpen);
-  if (!Object.hasOwn(actionOutputsSchema.shape, first) || !isOpen(first)) {
+  const isAvailable = (name: string): boolean => (OWNERS.get(name) ?? type) === type;
+  const known = Object.keys(actionOutputsSchema.shape).filter(isAvailable);
+  if (!Object.hasOwn(actionOutputsSchema.shape, first) || !isAvailable(first)) {
     return `an action of type ${type} has no output "${first}"; it has ${['phase', ...known].join(', ')}`;
   }
-  return walk(actionOutputsSchema.shape[first as keyof typeof actionOutputsSchema.shape], rest, first);
+  return checkPathInSchema(
+    actionOutputsSchema.shape[first as keyof typeof actionOutputsSchema.shape],
+    rest,
+    first,
+  );
 }
 
 /** Checks a path under an output against the output's schema, and returns the problem, if any. */
-function walk(schema: unknown, path: readonly string[], at: string): string | undefined {
+function checkPathInSchema(schema: unknown, path: readonly string[], at: string): string | undefined {
   const bare = schema instanceof z.ZodOptional ? (schema.unwrap() as unknown) : schema;
   const [key, ...rest] = path;
   if (bare instanceof z.ZodObject) {
     const fields = Object.keys(bare.shape);
     if (key === undefined) return `output "${at}" is not a single value; use one of ${fields.join(', ')}`;
     if (!fields.includes(key)) return `output "${at}" has no field "${key}"; it has ${fields.join(', ')}`;
-    return walk(bare.shape[key], rest, `${at}.${key}`);
+    return checkPathInSchema(bare.shape[key], rest, `${at}.${key}`);
   }
   if (bare instanceof z.ZodArray) {
     if (key === undefined || !/^[0-9]+$/.test(key)) {
       return `output "${at}" is a list; select an entry by index, as in ${at}.0.name`;
     }
-    return walk(bare.element, rest, `${at}.${key}`);
+    return checkPathInSchema(bare.element, rest, `${at}.${key}`);
   }
   if (bare instanceof z.ZodRecord) {
     if (key === undefined) return `output "${at}" is a map; select a key, as in ${at}.NAME`;
-    return walk(bare.valueType, rest, `${at}.${key}`);
+    return checkPathInSchema(bare.valueType, rest, `${at}.${key}`);
   }
   return key === undefined ? undefined : `output "${at}" is a single value and has no field "${key}"`;
 }

@@ -1,7 +1,7 @@
-import { localizationSpec, globalizationSpec } from '../actions/clusternet-body.js';
+import { renderLocalizationSpec, renderGlobalizationSpec } from '../actions/clusternet-body.js';
 import { modeText } from '../order/hooks.js';
 import { isObject } from '../../core/json.js';
-import { judgeOverride } from '../actions/override-effect.js';
+import { evaluateOverride } from '../actions/override-effect.js';
 import type { OverrideFault, OverrideObject, OverrideSources } from '../actions/override-effect.js';
 import { mergeParameters } from '../template/parameters.js';
 import type { Problem } from '../../core/problem.js';
@@ -29,18 +29,18 @@ export type KnownScope = Pick<RenderScope, 'params' | 'planName'> & Partial<Rend
  *
  * @param execution provides additional values
  */
-export function writtenOverrides(
+export function listPlanOverrides(
   plan: DRPlan,
   lookup: WorkflowLookup,
   execution?: DRPlanExecution,
 ): WrittenOverride[] {
-  const { name: planName, namespace: home = 'default' } = plan.metadata;
+  const { name: planName, namespace: planNamespace = 'default' } = plan.metadata;
   const { stages, globalParams = [] } = plan.spec;
   const { mode, params = [] } = execution?.spec ?? {};
   return stages.flatMap((stage, s) =>
     stage.workflows.flatMap((use, w) => {
       const { name, namespace = '' } = use.workflowRef;
-      const key = { namespace: namespace || home, name };
+      const key = { namespace: namespace || planNamespace, name };
       const workflow = lookup(key.namespace, key.name);
       if (workflow === undefined) return [];
       const levels = {
@@ -59,13 +59,13 @@ export function writtenOverrides(
         ...(mode !== undefined && { mode: modeText(mode) }),
       };
       const inside = `spec.stages[${s}].workflows[${w}].workflowRef(${key.namespace}/${key.name}).spec.actions`;
-      return overridesIn(workflow.spec.actions, scope, inside);
+      return listActionOverrides(workflow.spec.actions, scope, inside);
     }),
   );
 }
 
 /** Lists the overrides that actions write, given these values. */
-export function overridesIn(
+export function listActionOverrides(
   actions: readonly Action[],
   known: KnownScope | { params: Record<string, Scalar> },
   path: string,
@@ -73,7 +73,7 @@ export function overridesIn(
   const scope = { planName: 'plan', executionName: 'execution', operation: 'Execute', ...known, outputs: {} };
   return actions.flatMap((action, index) => {
     try {
-      const written = read(action, scope, `${path}[${index}]`);
+      const written = renderOverride(action, scope, `${path}[${index}]`);
       return written === undefined || written.operation === 'Delete' ? [] : [written];
     } catch (error) {
       if (error instanceof RenderError) return [];
@@ -82,10 +82,10 @@ export function overridesIn(
   });
 }
 
-function read(action: Action, scope: RenderScope, path: string): WrittenOverride | undefined {
+function renderOverride(action: Action, scope: RenderScope, path: string): WrittenOverride | undefined {
   const { type, localization, globalization } = action;
   if (type === 'Localization' && localization !== undefined) {
-    const body = localizationSpec(localization, scope);
+    const body = renderLocalizationSpec(localization, scope);
     return body.ok
       ? {
           kind: 'Localization',
@@ -99,7 +99,7 @@ function read(action: Action, scope: RenderScope, path: string): WrittenOverride
       : undefined;
   }
   if (type === 'Globalization' && globalization !== undefined) {
-    const body = globalizationSpec(globalization, scope);
+    const body = renderGlobalizationSpec(globalization, scope);
     return body.ok
       ? {
           kind: 'Globalization',
@@ -129,7 +129,7 @@ export function checkOverridePaths(
   return overrides.flatMap((written) => {
     const found = sources(written);
     const known = found && withEarlier(written, found, earlier);
-    const own = known && currentOf(written, known);
+    const own = known && findLiveObject(written, known);
     const now = isObject(own?.spec) ? own.spec : {};
     const object = {
       ...written,
@@ -138,18 +138,18 @@ export function checkOverridePaths(
     earlier.push(object);
     if (known?.target === undefined) return [];
     const { target } = known;
-    const { fault, doubts } = judgeOverride(object, known);
+    const { fault, doubts } = evaluateOverride(object, known);
     return [...(fault === undefined ? [] : [fault]), ...doubts]
-      .filter(({ override }) => isOwn(written, override))
-      .map((one) => problemOf(written, one, one === fault, target.name));
+      .filter(({ override }) => isWrittenByAction(written, override))
+      .map((one) => buildPathWarning(written, one, one === fault, target.name));
   });
 }
 
 /** A Patch that does not set the list keeps the existing overrides. */
-const isOwn = ({ spec }: WrittenOverride, index: number): boolean =>
+const isWrittenByAction = ({ spec }: WrittenOverride, index: number): boolean =>
   Array.isArray(spec.overrides) && index < spec.overrides.length;
 
-function problemOf(
+function buildPathWarning(
   { path, body, spec }: WrittenOverride,
   { override, name, detail }: OverrideFault,
   isFault: boolean,
@@ -168,7 +168,7 @@ function problemOf(
 }
 
 /** The live object that a Patch changes. */
-function currentOf({ kind, name }: WrittenOverride, sources: OverrideSources) {
+function findLiveObject({ kind, name }: WrittenOverride, sources: OverrideSources) {
   const list = kind === 'Localization' ? sources.local : sources.global;
   return list.find(({ metadata }) => metadata.name === name);
 }

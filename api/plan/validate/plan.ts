@@ -1,17 +1,25 @@
 import { isAccountName } from '../../core/service-account.js';
 import { MAX_ACTIONS } from '../snapshot/parts.js';
 import { isObject } from '../../core/json.js';
-import { literalPlaceholders, mergeParameters, unknownParameters } from '../template/parameters.js';
+import {
+  warnAboutLiteralPlaceholders,
+  mergeParameters,
+  warnAboutUnknownParameters,
+} from '../template/parameters.js';
 import type { MergedParameters } from '../template/parameters.js';
 import { dedupeProblems, describeProblems, errorsOf } from '../../core/problem.js';
 import type { WorkflowSpecLookup } from '../order/nested-plans.js';
 import type { Problem } from '../../core/problem.js';
-import { mentionsOf, valuesUsed, whenMention } from '../template/references.js';
-import type { Mention } from '../template/references.js';
+import {
+  collectActionReferences,
+  pickUsedParameters,
+  collectWhenReferences,
+} from '../template/references.js';
+import type { FieldReferences } from '../template/references.js';
 import { planSpecSchema } from '../schema/plan.js';
 import type { Action, DRPlanSpec, DRWorkflow, DRWorkflowSpec, Parameter, Scalar, Stage } from '../types.js';
 import { checkCondition } from './action.js';
-import { error, show, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { checkDependencies } from './graph.js';
 import { checkPriorities } from './localizations.js';
 import type { ActionUse } from './localizations.js';
@@ -19,8 +27,8 @@ import { checkReferable, checkUnique } from './names.js';
 import { checkNesting } from './nesting.js';
 import type { PlanLookup } from './nesting.js';
 import { checkReachable } from './reachable.js';
-import { checkReadable } from './readable.js';
-import type { ReadableSpec } from './readable.js';
+import { validateSpecLeniently } from './readable.js';
+import type { LenientSpecSchema } from './readable.js';
 import { checkRenderedNames } from './rendered-names.js';
 import { validateWorkflow } from './workflow.js';
 
@@ -45,10 +53,10 @@ export function validatePlan(
   lookup: WorkflowLookup,
   options: PlanCheckOptions = {},
 ): Problem[] {
-  return checkReadable(READABLE, plan, (spec) => checkPlanSpec(plan, spec, lookup, options));
+  return validateSpecLeniently(READABLE, plan, (spec) => checkPlanSpec(plan, spec, lookup, options));
 }
 
-const READABLE: ReadableSpec<DRPlanSpec> = {
+const READABLE: LenientSpecSchema<DRPlanSpec> = {
   schema: planSpecSchema,
   kind: 'DRPlan',
   entries: { field: 'stages', standIn: (name) => ({ name, workflows: [{ workflowRef: { name: '?' } }] }) },
@@ -80,7 +88,7 @@ function checkPlanSpec(
  */
 function checkAccountName(name: string | undefined): Problem[] {
   if (name === undefined || isAccountName(name)) return [];
-  const message = `is ${show(name)}; must be the name of a ServiceAccount in the plan's namespace. Omit the field to use the installation's default`;
+  const message = `is ${formatFieldValue(name)}; must be the name of a ServiceAccount in the plan's namespace. Omit the field to use the installation's default`;
   return [error('spec.serviceAccountName', 'InvalidName', message)];
 }
 
@@ -92,7 +100,7 @@ class PlanCheck {
   readonly #workflowProblems: (workflow: DRWorkflow) => readonly Problem[];
   readonly #problems: Problem[] = [];
   /** Cache of workflows and their references by key, because a plan often uses the same workflow many times. */
-  readonly #workflows = new Map<string, { spec: DRWorkflowSpec; mentions: Mention[] } | undefined>();
+  readonly #workflows = new Map<string, { spec: DRWorkflowSpec; mentions: FieldReferences[] } | undefined>();
   /** The combinations of action and parameter values whose names have been checked. A plan often repeats them. */
   readonly #named = new Set<string>();
   /** The Localization actions, once for each distinct set of values. */
@@ -120,7 +128,7 @@ class PlanCheck {
       ...checkUnique(stages, path, 'stage'),
       ...checkDependencies(stages, path, 'stage'),
       ...checkReferable(globalParams, 'spec.globalParams', 'parameter'),
-      ...literalPlaceholders(globalParams, 'spec.globalParams'),
+      ...warnAboutLiteralPlaceholders(globalParams, 'spec.globalParams'),
       ...checkAccountName(this.#spec.serviceAccountName),
       ...checkOnFailure(this.#spec),
       ...checkReserved(globalParams),
@@ -138,7 +146,7 @@ class PlanCheck {
     }
     // If a workflow is missing, the parameters that it would declare are unknown.
     if (![...this.#workflows.values()].includes(undefined)) {
-      this.#problems.push(...unknownParameters(globalParams, this.#known, 'spec.globalParams'));
+      this.#problems.push(...warnAboutUnknownParameters(globalParams, this.#known, 'spec.globalParams'));
     }
     return dedupeProblems(this.#problems);
   }
@@ -152,13 +160,13 @@ class PlanCheck {
     if (stage.when === undefined) return;
     const where = `${path}.when`;
     this.#problems.push(...checkCondition(stage.when, where));
-    const mention = whenMention(stage.when, where);
+    const mention = collectWhenReferences(stage.when, where);
     for (const name of mention.params) this.#known.add(name);
     const merged = mergeParameters(
       { workflow: [], plan: this.#spec.globalParams ?? [] },
       { at: 'plan', paths: { plan: 'spec.globalParams' } },
     );
-    for (const name of undefinedIn(mention, merged)) {
+    for (const name of findUndefinedParams(mention, merged)) {
       const message = `uses parameter "${name}", which globalParams does not set, so an execution must; add it, or correct the name`;
       this.#problems.push(warning(where, 'MissingParameter', message));
     }
@@ -178,7 +186,7 @@ class PlanCheck {
     const use = stage.workflows[index];
     if (use === undefined) return 0;
     const path = `spec.stages[${stageIndex}].workflows[${index}]`;
-    this.#problems.push(...literalPlaceholders(use.params ?? [], `${path}.params`));
+    this.#problems.push(...warnAboutLiteralPlaceholders(use.params ?? [], `${path}.params`));
     const namespace = use.workflowRef.namespace || this.#namespace;
     const key = `${namespace}/${use.workflowRef.name}`;
     if (!this.#workflows.has(key))
@@ -203,10 +211,10 @@ class PlanCheck {
     );
     for (const mention of workflow.mentions) {
       for (const name of mention.params) this.#known.add(name);
-      for (const name of undefinedIn(mention, merged)) {
+      for (const name of findUndefinedParams(mention, merged)) {
         // The merge has already reported a missing `required` value.
         if (!missing.has(name))
-          this.#problems.push(undefinedParameter(name, declared.has(name), inside, mention));
+          this.#problems.push(undefinedParameterProblem(name, declared.has(name), inside, mention));
       }
     }
     this.#checkNames(key, actions, merged.values, inside);
@@ -216,7 +224,7 @@ class PlanCheck {
   #checkNames(key: string, actions: readonly Action[], values: Record<string, Scalar>, inside: string): void {
     for (const [index, action] of actions.entries()) {
       const path = `${inside}.spec.actions[${index}]`;
-      const params = valuesUsed(mentionsOf(action, path), values);
+      const params = pickUsedParameters(collectActionReferences(action, path), values);
       const use = JSON.stringify([key, index, params]);
       if (this.#named.has(use)) continue;
       this.#named.add(use);
@@ -229,7 +237,7 @@ class PlanCheck {
     namespace: string,
     name: string,
     path: string,
-  ): { spec: DRWorkflowSpec; mentions: Mention[] } | undefined {
+  ): { spec: DRWorkflowSpec; mentions: FieldReferences[] } | undefined {
     const found = this.#lookup(namespace, name);
     const where = `${path}.workflowRef`;
     if (found === undefined) {
@@ -246,17 +254,22 @@ class PlanCheck {
       return undefined;
     }
     const mentions = found.spec.actions.flatMap((action, index) =>
-      mentionsOf(action, `spec.actions[${index}]`),
+      collectActionReferences(action, `spec.actions[${index}]`),
     );
     return { spec: found.spec, mentions };
   }
 }
 
-function undefinedIn(mention: Mention, { values, pending }: MergedParameters): string[] {
+function findUndefinedParams(mention: FieldReferences, { values, pending }: MergedParameters): string[] {
   return [...mention.requiredParams].filter((name) => values[name] === undefined && !pending.has(name));
 }
 
-function undefinedParameter(name: string, isDeclared: boolean, inside: string, mention: Mention): Problem {
+function undefinedParameterProblem(
+  name: string,
+  isDeclared: boolean,
+  inside: string,
+  mention: FieldReferences,
+): Problem {
   const path = `${inside}.${mention.path}`;
   return isDeclared || name === 'mode'
     ? warning(

@@ -1,5 +1,5 @@
 import { blockOf } from '../actions/action-defaults.js';
-import type { RefusedPlace } from '../actions/descriptor.js';
+import type { FieldPolicyResult } from '../actions/descriptor.js';
 import { findDescriptor } from '../actions/table.js';
 import { policyFor } from '../policy.js';
 import type { Policy } from '../policy.js';
@@ -37,11 +37,12 @@ export function checkPolicy(
       const inside = `spec.stages[${index}].workflows[${use}].workflowRef(${key}).spec.actions`;
       for (const [at, action] of workflow?.spec.actions.entries() ?? []) {
         const path = `${inside}[${at}]`;
-        for (const found of refusals(action, policy, namespace)) refuse(`${path}.${found.at}`, found.why);
+        for (const found of checkActionPolicy(action, policy, namespace))
+          refuse(`${path}.${found.at}`, found.why);
         const { rollback } = action;
         if (rollback === undefined) continue;
         const body = { ...rollback, type: rollback.type ?? action.type } as Action;
-        for (const found of refusals(body, policy, namespace)) {
+        for (const found of checkActionPolicy(body, policy, namespace)) {
           refuse(`${path}.rollback.${found.at}`, found.why);
         }
       }
@@ -51,7 +52,7 @@ export function checkPolicy(
 }
 
 /** Checks one action against policy. Other checks report templates that cannot be rendered. */
-function refusals(action: Action, policy: Policy, planNamespace: string): RefusedPlace[] {
+function checkActionPolicy(action: Action, policy: Policy, planNamespace: string): FieldPolicyResult[] {
   const block = blockOf(action);
   return block === undefined
     ? []

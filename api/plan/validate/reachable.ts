@@ -1,4 +1,4 @@
-import { dependencies, isGraph } from '../../core/graph.js';
+import { resolveDependencies, isGraph } from '../../core/graph.js';
 import type { Problem } from '../../core/problem.js';
 import type { DRPlanSpec, Stage } from '../types.js';
 import { evaluateWhen, whenReferences } from '../when/when.js';
@@ -6,7 +6,7 @@ import { warning } from '../../core/fields.js';
 
 /** Limits the evaluations per plan. Each takes a fraction of a millisecond, but admission must respond quickly. */
 const MAX_EVALUATIONS = 300;
-const ENDED_WELL = ['Succeeded', 'Skipped'];
+const NON_FAILED_PHASES = ['Succeeded', 'Skipped'];
 
 /**
  * Reports `UnreachableStage` for stages whose `when` is false no matter what happens earlier. An example is a stage
@@ -16,7 +16,7 @@ const ENDED_WELL = ['Succeeded', 'Skipped'];
  */
 export function checkReachable(spec: DRPlanSpec): Problem[] {
   const { stages } = spec;
-  const order = orderOf(stages);
+  const order = computeStageOrder(stages);
   let left = MAX_EVALUATIONS;
   return stages.flatMap((stage, index): Problem[] => {
     if (stage.when === undefined) return [];
@@ -25,10 +25,10 @@ export function checkReachable(spec: DRPlanSpec): Problem[] {
     const names = [...phases];
     const positions = names.map((name) => stages.findIndex((other) => other.name === name));
     if (positions.some((position) => position === -1 || position === index)) return [];
-    const possible = positions.map((position) => phasesSeen(spec, order, index, position));
+    const possible = positions.map((position) => listPossiblePhases(spec, order, index, position));
     const runModes = /\brunMode\b/.test(stage.when) ? ['Planned', 'Emergency', 'Drill'] : ['Planned'];
     for (const runMode of runModes) {
-      for (const values of product(possible)) {
+      for (const values of cartesianProduct(possible)) {
         left -= 1;
         if (left < 0) return [];
         const seen = Object.fromEntries(names.map((name, at) => [name, values[at] ?? '']));
@@ -42,11 +42,15 @@ export function checkReachable(spec: DRPlanSpec): Problem[] {
         if ('error' in result || result.value) return [];
       }
     }
-    return [unreachable(index, names, possible)];
+    return [unreachableStageProblem(index, names, possible)];
   });
 }
 
-function unreachable(index: number, names: readonly string[], possible: readonly string[][]): Problem {
+function unreachableStageProblem(
+  index: number,
+  names: readonly string[],
+  possible: readonly string[][],
+): Problem {
   const path = `spec.stages[${index}].when`;
   const seen = names.map((name, at) => `phases["${name}"] can only be ${possible[at]?.join(' or ') ?? ''}`);
   const why =
@@ -61,9 +65,9 @@ function unreachable(index: number, names: readonly string[], possible: readonly
 }
 
 /** For each stage, the indexes of the stages that finish before it starts. */
-function orderOf(stages: readonly Stage[]): { graph: boolean; before: Set<number>[] } {
+function computeStageOrder(stages: readonly Stage[]): { graph: boolean; before: Set<number>[] } {
   const graph = isGraph(stages);
-  const edges = dependencies(stages);
+  const edges = resolveDependencies(stages);
   const before = stages.map((_, index) => {
     if (!graph) return new Set(Array.from({ length: index }, (_, position) => position));
     const found = new Set<number>();
@@ -79,7 +83,7 @@ function orderOf(stages: readonly Stage[]): { graph: boolean; before: Set<number
 }
 
 /** The phases that another stage can be in when this stage is due to start. */
-function phasesSeen(
+function listPossiblePhases(
   spec: DRPlanSpec,
   order: { graph: boolean; before: readonly Set<number>[] },
   index: number,
@@ -89,17 +93,17 @@ function phasesSeen(
   // With onFailure Pause, a user can continue the run after a failure.
   const survives = policy === 'Continue' || spec.onFailure === 'Pause';
   if (order.before[index]?.has(other) === true) {
-    return order.graph || !survives ? ENDED_WELL : [...ENDED_WELL, 'Failed'];
+    return order.graph || !survives ? NON_FAILED_PHASES : [...NON_FAILED_PHASES, 'Failed'];
   }
   if (!order.graph || order.before[other]?.has(index) === true) return ['Pending'];
-  return ['Pending', 'Running', ...ENDED_WELL, ...(survives ? ['Failed'] : [])];
+  return ['Pending', 'Running', ...NON_FAILED_PHASES, ...(survives ? ['Failed'] : [])];
 }
 
-function* product(lists: readonly string[][]): Generator<string[]> {
+function* cartesianProduct(lists: readonly string[][]): Generator<string[]> {
   const [first, ...rest] = lists;
   if (first === undefined) {
     yield [];
     return;
   }
-  for (const value of first) for (const others of product(rest)) yield [value, ...others];
+  for (const value of first) for (const others of cartesianProduct(rest)) yield [value, ...others];
 }

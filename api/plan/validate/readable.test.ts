@@ -110,7 +110,11 @@ function pathsOf(value: unknown, path: (string | number)[] = []): (string | numb
 }
 
 /** Returns a copy with the value at `path` replaced, or deleted if `replacement` is undefined. */
-function spoilt<T extends object>(object: T, path: readonly (string | number)[], by: unknown): T {
+function withValueAt<T extends object>(
+  object: T,
+  path: readonly (string | number)[],
+  replacement: unknown,
+): T {
   const copy = structuredClone(object);
   const holder = path
     .slice(0, -1)
@@ -119,8 +123,8 @@ function spoilt<T extends object>(object: T, path: readonly (string | number)[],
       copy as Record<string | number, unknown>,
     );
   const key = path.at(-1)!;
-  if (by === undefined && !Array.isArray(holder)) delete holder[key];
-  else holder[key] = by;
+  if (replacement === undefined && !Array.isArray(holder)) delete holder[key];
+  else holder[key] = replacement;
   return copy;
 }
 
@@ -138,13 +142,13 @@ describe.each(SUBJECTS)('an invalid %s with an additional schema error', (_, obj
 
   it('reports no follow-on errors caused by the schema error', () => {
     for (const path of pathsOf(object.spec, ['spec']).slice(1)) {
-      for (const by of [{ wrong: [{}] }, ['wrong'], 17.5, null]) {
-        const found = check(spoilt(object, path, by));
+      for (const replacement of [{ wrong: [{}] }, ['wrong'], 17.5, null]) {
+        const found = check(withValueAt(object, path, replacement));
         // Some fields accept the replacement value, so validation skips nothing.
         const isRefused = found.some((problem) => isStructural(problem) && !known.has(textOf(problem)));
         if (!isRefused) continue;
         const more = found.filter((problem) => !isStructural(problem) && !known.has(textOf(problem)));
-        expect(more.map(textOf), `${path.join('.')} = ${JSON.stringify(by)}`).toEqual([]);
+        expect(more.map(textOf), `${path.join('.')} = ${JSON.stringify(replacement)}`).toEqual([]);
       }
     }
   });
@@ -155,31 +159,31 @@ describe('when one part fails the schema, validation', () => {
     problems.filter(({ path }) => at.test(path)).map(({ reason }) => reason);
 
   it('still reports errors in the other actions', () => {
-    const found = validateWorkflow(spoilt(WORKFLOW, ['spec', 'actions', 0, 'http'], 'wrong'));
+    const found = validateWorkflow(withValueAt(WORKFLOW, ['spec', 'actions', 0, 'http'], 'wrong'));
     const of = (problems: readonly Problem[], index: number): string[] =>
       reasonsOf(problems, new RegExp(`^spec\\.actions\\[${index}\\]`));
     for (const index of [1, 2, 3, 4, 5, 6]) expect(of(found, index), `action ${index}`).not.toEqual([]);
     expect(of(found, 0)).toEqual(['InvalidField']);
     // If an action has no name, the dependencies of the others cannot be resolved.
-    const nameless = validateWorkflow(spoilt(WORKFLOW, ['spec', 'actions', 0], 'wrong'));
+    const nameless = validateWorkflow(withValueAt(WORKFLOW, ['spec', 'actions', 0], 'wrong'));
     expect(of(nameless, 3)).toEqual([]);
     expect(of(nameless, 2)).toEqual(['InvalidWhen']);
   });
 
   it('still reports errors in the other stages', () => {
-    const found = validatePlan(spoilt(PLAN, ['spec', 'stages', 0, 'workflows'], []), lookup);
+    const found = validatePlan(withValueAt(PLAN, ['spec', 'stages', 0, 'workflows'], []), lookup);
     expect(reasonsOf(found, /^spec\.stages\[0\]/)).toEqual(['InvalidField']);
     expect(reasonsOf(found, /^spec\.stages\[1\]\.workflows/)).toEqual(['WorkflowNotFound']);
     expect(reasonsOf(found, /^spec\.serviceAccountName/)).toEqual(['InvalidName']);
   });
 
   it('reports nothing else if the list itself is invalid or the spec is too complex', () => {
-    expect(validateWorkflow(spoilt(WORKFLOW, ['spec', 'actions'], 'wrong')).map(textOf)).toEqual([
+    expect(validateWorkflow(withValueAt(WORKFLOW, ['spec', 'actions'], 'wrong')).map(textOf)).toEqual([
       'error InvalidField spec.actions',
     ]);
     let deep: unknown = 'x';
     for (let depth = 0; depth < 100; depth += 1) deep = [deep];
-    expect(validateWorkflow(spoilt(WORKFLOW, ['spec', 'executor'], deep)).map(textOf)).toEqual([
+    expect(validateWorkflow(withValueAt(WORKFLOW, ['spec', 'executor'], deep)).map(textOf)).toEqual([
       'error TooComplex spec',
     ]);
   });

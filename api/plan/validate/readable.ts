@@ -3,11 +3,11 @@ import type { z } from 'zod';
 import { isObject } from '../../core/json.js';
 import { dedupeProblems } from '../../core/problem.js';
 import type { Problem } from '../../core/problem.js';
-import { member, readSpec } from '../../core/fields.js';
+import { childPath, readSpec } from '../../core/fields.js';
 import { MAX_NAME_LENGTH } from './names.js';
 
 /** A spec's schema, and how to validate the rest of the spec when a part is invalid. */
-export interface ReadableSpec<T> {
+export interface LenientSpecSchema<T> {
   schema: z.ZodType<T>;
   kind: string;
   /** A list whose entries refer to each other. An entry that cannot be parsed is replaced with a stand-in. */
@@ -18,8 +18,8 @@ export interface ReadableSpec<T> {
  * Parses and validates the spec of an untyped object. If the schema rejects a part, the rest is still validated, and
  * only problems that do not depend on the rejected part are reported.
  */
-export function checkReadable<T>(
-  read: ReadableSpec<T>,
+export function validateSpecLeniently<T>(
+  read: LenientSpecSchema<T>,
   object: unknown,
   check: (spec: T) => Problem[],
 ): Problem[] {
@@ -27,11 +27,11 @@ export function checkReadable<T>(
   if (whole.ok) return check(whole.value);
   const { problems } = whole;
   if (!isObject(object) || problems.some(({ reason }) => reason === 'TooComplex')) return problems;
-  const part = readPart(read, object.spec);
+  const part = parseValidParts(read, object.spec);
   if (part === undefined) return problems;
   return dedupeProblems([
     ...problems,
-    ...check(part.value).filter((problem) => holds(problem, part.leftOut)),
+    ...check(part.value).filter((problem) => isIndependentProblem(problem, part.leftOut)),
   ]);
 }
 
@@ -44,8 +44,8 @@ const MAX_ROUNDS = 6;
  * Returns the spec without the parts that its schema rejects, and the paths of those parts. Returns undefined if no
  * valid spec remains.
  */
-function readPart<T>(
-  { schema, entries }: ReadableSpec<T>,
+function parseValidParts<T>(
+  { schema, entries }: LenientSpecSchema<T>,
   spec: unknown,
 ): { value: T; leftOut: Path[] } | undefined {
   const root = { spec: structuredClone(spec) };
@@ -54,7 +54,7 @@ function readPart<T>(
     const result = schema.safeParse(root.spec);
     if (result.success) return { value: result.data, leftOut };
     for (const issue of result.error.issues) {
-      const cut = leaveOut(root, ['spec', ...issue.path], entries);
+      const cut = removeInvalidField(root, ['spec', ...issue.path], entries);
       if (cut === undefined) return undefined;
       leftOut.push(cut);
     }
@@ -66,10 +66,14 @@ function readPart<T>(
  * Removes a field, or its nearest removable ancestor. A missing field cannot be removed, and neither can a list entry,
  * because the other entries would shift. Returns the removed path, or undefined if the whole spec would have to go.
  */
-function leaveOut(root: unknown, path: Path, entries: ReadableSpec<unknown>['entries']): Path | undefined {
+function removeInvalidField(
+  root: unknown,
+  path: Path,
+  entries: LenientSpecSchema<unknown>['entries'],
+): Path | undefined {
   for (let length = path.length; length > 1; length -= 1) {
     const cut = path.slice(0, length);
-    const holder = cut.slice(0, -1).reduce<unknown>(inside, root);
+    const holder = cut.slice(0, -1).reduce<unknown>(getChild, root);
     const key = cut.at(-1)!;
     if (Array.isArray(holder) && typeof key === 'number') {
       if (entries === undefined || length !== 3 || cut[1] !== entries.field) continue;
@@ -87,7 +91,7 @@ function leaveOut(root: unknown, path: Path, entries: ReadableSpec<unknown>['ent
   return undefined;
 }
 
-const inside = (value: unknown, key: PropertyKey): unknown =>
+const getChild = (value: unknown, key: PropertyKey): unknown =>
   (isObject(value) || Array.isArray(value)) && Object.hasOwn(value, key)
     ? (value as Record<PropertyKey, unknown>)[key]
     : undefined;
@@ -98,7 +102,7 @@ const ORDER_REASONS = ['UnknownDependency', 'DependencyCycle', 'UndefinedOutput'
 const PARAMETER_FIELDS: ReadonlySet<PropertyKey> = new Set(['parameters', 'globalParams', 'params']);
 const PARAMETER_REASONS = ['UndeclaredParameter', 'UndefinedParameter', 'MissingParameter'];
 /** Reasons that do not depend on a field's siblings. */
-const OWN_REASONS: readonly string[] = [
+const FIELD_LOCAL_REASONS: readonly string[] = [
   ...ORDER_REASONS,
   ...PARAMETER_REASONS,
   'InvalidName',
@@ -106,27 +110,27 @@ const OWN_REASONS: readonly string[] = [
   'SuspectName',
 ];
 /** Whether a parameter is used or a stage is reachable is unknown while any part of the spec is invalid. */
-const WHOLE_REASONS = ['UnusedParameter', 'UnknownParameter', 'UnreachableStage'];
+const WHOLE_SPEC_REASONS = ['UnusedParameter', 'UnknownParameter', 'UnreachableStage'];
 
 /** Whether a problem remains valid regardless of what the removed parts contain. */
-function holds({ path, reason }: Problem, leftOut: readonly Path[]): boolean {
-  if (WHOLE_REASONS.includes(reason)) return false;
+function isIndependentProblem({ path, reason }: Problem, leftOut: readonly Path[]): boolean {
+  if (WHOLE_SPEC_REASONS.includes(reason)) return false;
   return leftOut.every((cut) => {
-    if (ORDER_REASONS.includes(reason) && isOrder(cut)) return false;
+    if (ORDER_REASONS.includes(reason) && affectsOrder(cut)) return false;
     if (PARAMETER_REASONS.includes(reason) && cut.some((key) => PARAMETER_FIELDS.has(key))) return false;
     const at = pathOf(cut);
     if (isWithin(path, at) || isWithin(at, path)) return false;
     // A problem in a sibling field may be caused by the removal. Top-level fields are independent of each other.
     const isBelow = typeof cut.at(-1) === 'string' && cut.length > 2;
-    return !isBelow || OWN_REASONS.includes(reason) || parentOf(path) !== pathOf(cut.slice(0, -1));
+    return !isBelow || FIELD_LOCAL_REASONS.includes(reason) || parentOf(path) !== pathOf(cut.slice(0, -1));
   });
 }
 
 /** Whether the removed part is a whole list entry or one of its {@link ORDER_FIELDS}. */
-const isOrder = (cut: Path): boolean =>
+const affectsOrder = (cut: Path): boolean =>
   typeof cut[2] === 'number' && (cut.length === 3 || (cut.length === 4 && ORDER_FIELDS.has(cut[3] ?? '')));
 
-const pathOf = (path: Path): string => path.reduce<string>(member, '');
+const pathOf = (path: Path): string => path.reduce<string>(childPath, '');
 const parentOf = (path: string): string => path.replace(/(\.[^.[\]]+|\[[^[\]]*\])$/, '');
 
 /** Whether `path` equals `into` or is nested under it. */

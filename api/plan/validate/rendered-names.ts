@@ -1,13 +1,13 @@
 import { blockOf } from '../actions/action-defaults.js';
 import { findDescriptor } from '../actions/table.js';
 import { isObject } from '../../core/json.js';
-import { objectsIn } from '../../core/manifest.js';
+import { flattenManifests } from '../../core/manifest.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import type { Problem } from '../../core/problem.js';
 import { RenderError, renderDocuments, renderString } from '../template/render.js';
 import type { RenderScope } from '../template/render.js';
 import type { Action, Scalar } from '../types.js';
-import { error, show, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { checkName } from './names.js';
 
 /** The values available for rendering names before an execution exists. */
@@ -53,38 +53,38 @@ export function checkRenderedNames(action: Action, names: NameScope, path: strin
 function checkField(text: string, path: string, form: Form, scope: RenderScope): Problem[] {
   const { placeholders } = findPlaceholders(text);
   if (placeholders.length === 0) return [];
-  const name = rendered(() => renderString(text, scope));
+  const name = tryRender(() => renderString(text, scope));
   if (name === undefined || checkName(name, path, form).length === 0) return [];
-  return [badName(path, name, form, canChange(text))];
+  return [invalidNameProblem(path, name, form, canChange(text))];
 }
 
 function checkManifest(manifest: string, path: string, scope: RenderScope): Problem[] {
   if (!NAMES_OBJECT.test(manifest)) return [];
-  const documents = rendered(() => objectsIn(renderDocuments(manifest, scope))) ?? [];
+  const documents = tryRender(() => flattenManifests(renderDocuments(manifest, scope))) ?? [];
   return documents.flatMap((document) => {
     const metadata = isObject(document) && isObject(document.metadata) ? document.metadata : {};
     const problems: Problem[] = [];
     // Allowed characters vary by kind, but no kind allows a longer name.
     if (typeof metadata.name === 'string' && metadata.name.length > 253) {
-      problems.push(badName(path, metadata.name, 'subdomain', canChange(manifest)));
+      problems.push(invalidNameProblem(path, metadata.name, 'subdomain', canChange(manifest)));
     }
     const { namespace } = metadata;
     if (typeof namespace === 'string' && checkName(namespace, path, 'label').length > 0) {
-      problems.push(badName(path, namespace, 'label', canChange(manifest)));
+      problems.push(invalidNameProblem(path, namespace, 'label', canChange(manifest)));
     }
     return problems;
   });
 }
 
-function badName(path: string, name: string, form: Form, open: boolean): Problem {
+function invalidNameProblem(path: string, name: string, form: Form, isChangeable: boolean): Problem {
   const max = form === 'label' ? 63 : 253;
   const what = form === 'label' ? 'namespace' : 'name';
   const fault =
     name.length > max
       ? `has ${name.length} characters; at most ${max} are allowed`
       : `may contain only lowercase letters, digits${form === 'label' ? '' : ', "."'} and "-"`;
-  const message = `${what} becomes ${show(name)} with the parameters of this plan, which ${fault}; shorten or correct the values`;
-  return open ? warning(path, 'InvalidName', message) : error(path, 'InvalidName', message);
+  const message = `${what} becomes ${formatFieldValue(name)} with the parameters of this plan, which ${fault}; shorten or correct the values`;
+  return isChangeable ? warning(path, 'InvalidName', message) : error(path, 'InvalidName', message);
 }
 
 /** Whether an execution can still change the name, through its own name or its parameters. */
@@ -96,7 +96,7 @@ function canChange(text: string): boolean {
 }
 
 /** Returns undefined if a value is not known yet. Template errors are reported elsewhere. */
-function rendered<T>(render: () => T): T | undefined {
+function tryRender<T>(render: () => T): T | undefined {
   try {
     return render();
   } catch (thrown) {

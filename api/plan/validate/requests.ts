@@ -1,11 +1,11 @@
 /** Request validation shared by the HTTP and Notify actions. */
-import type { RefusedPlace } from '../actions/descriptor.js';
+import type { FieldPolicyResult } from '../actions/descriptor.js';
 import type { Problem } from '../../core/problem.js';
 import type { Policy } from '../policy.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import { renderString, renderUrl, userInfoProblem } from '../template/render.js';
-import { error, show, warning } from '../../core/fields.js';
-import { isSample, sampled, trySample } from './sample.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { isSample, renderSample, tryRenderSample } from './sample.js';
 
 const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
 
@@ -17,7 +17,7 @@ export function checkUrl(url: string, path: string): Problem[] {
   if (userInfo !== undefined) return [error(path, 'InvalidURL', userInfo)];
   // A value in the authority is inserted verbatim, so nothing more can be checked until it is known.
   if (!placeholders.some((placeholder) => placeholder.start < authorityEnd)) {
-    const sample = trySample(path, [url], (scope) => renderUrl(url, scope));
+    const sample = tryRenderSample(path, [url], (scope) => renderUrl(url, scope));
     if ('problems' in sample) return sample.problems;
   }
   if (!/^http:\/\//i.test(url) || /^http:\/\/(localhost|127\.|\[::1\])/i.test(url)) return [];
@@ -31,7 +31,7 @@ export function checkUrl(url: string, path: string): Problem[] {
 }
 
 /** Warns if a request skips certificate verification. */
-export const checkVerification = (
+export const checkTlsVerification = (
   { insecureSkipVerify }: { insecureSkipVerify?: boolean | undefined },
   path: string,
 ): Problem[] =>
@@ -60,15 +60,15 @@ export function checkHeaderName(name: string, where: string, seen: Set<string>):
   const isKnown = seen.has(name.toLowerCase());
   seen.add(name.toLowerCase());
   if (!HEADER_NAME.test(name)) {
-    const message = `header name ${show(name)} is not allowed; a name cannot contain placeholders or spaces`;
+    const message = `header name ${formatFieldValue(name)} is not allowed; a name cannot contain placeholders or spaces`;
     return [error(where, 'InvalidHeader', message)];
   }
   return isKnown ? [error(where, 'DuplicateName', `header "${name}" appears twice; remove one`)] : [];
 }
 
 /** Checks the host of a URL against policy, if the host is statically known. */
-export function refusedUrl(url: string | undefined, policy: Policy, at: string): RefusedPlace[] {
-  const text = url === undefined ? undefined : sampled([url], (scope) => renderString(url, scope));
+export function checkUrlPolicy(url: string | undefined, policy: Policy, at: string): FieldPolicyResult[] {
+  const text = url === undefined ? undefined : renderSample([url], (scope) => renderString(url, scope));
   const parsed = text === undefined || isSample(hostPart(text)) ? undefined : toUrl(text);
   if (parsed === undefined) return [];
   const port = Number(parsed.port) || (parsed.protocol === 'https:' ? 443 : 80);

@@ -40,7 +40,7 @@ function scopeOf(texts: readonly string[], sample: (what: string) => string): Re
     if (reference.kind === 'param') params[reference.name] = sample(reference.name);
     if (reference.kind === 'output') {
       const view = (outputs[reference.action] ??= { phase: 'Succeeded' });
-      put(view, reference.path, sample(reference.action));
+      setPath(view, reference.path, sample(reference.action));
     }
   }
   return {
@@ -54,7 +54,7 @@ function scopeOf(texts: readonly string[], sample: (what: string) => string): Re
 }
 
 /** Deeper paths win, so that a string with both `a.b` and `a.b.c` does not block the remaining checks. */
-function put(view: Record<string, unknown>, path: readonly string[], value: string): void {
+function setPath(view: Record<string, unknown>, path: readonly string[], value: string): void {
   let node = view;
   for (const [index, key] of path.entries()) {
     if (index === path.length - 1) {
@@ -86,7 +86,7 @@ const REPORTED_ELSEWHERE = new Set<string>([
 ]);
 
 /** Renders with sample values and converts a template error into a problem. */
-export function trySample<T>(
+export function tryRenderSample<T>(
   path: string,
   texts: readonly string[],
   render: (scope: RenderScope) => T,
@@ -102,15 +102,15 @@ export function trySample<T>(
 }
 
 /** Renders with sample values. Returns undefined if rendering fails, which other checks report. */
-export function sampled<T>(texts: readonly string[], render: (scope: RenderScope) => T): T | undefined {
-  const sample = trySample('', texts, render);
+export function renderSample<T>(texts: readonly string[], render: (scope: RenderScope) => T): T | undefined {
+  const sample = tryRenderSample('', texts, render);
   return 'value' in sample ? sample.value : undefined;
 }
 
 /** All strings in a JSON value, including keys. */
-export function textsOf(value: unknown): string[] {
+export function collectStrings(value: unknown): string[] {
   if (typeof value === 'string') return [value];
-  if (Array.isArray(value)) return value.flatMap(textsOf);
+  if (Array.isArray(value)) return value.flatMap(collectStrings);
   if (typeof value !== 'object' || value === null) return [];
-  return Object.entries(value).flatMap(([key, item]) => [key, ...textsOf(item)]);
+  return Object.entries(value).flatMap(([key, item]) => [key, ...collectStrings(item)]);
 }

@@ -78,7 +78,7 @@ describe('outputs', () => {
 });
 
 describe('unreachable stages', () => {
-  const judge = (stages: Loose[], more: Loose = {}): string[] => brief(checkPlan({ stages, ...more }));
+  const check = (stages: Loose[], more: Loose = {}): string[] => brief(checkPlan({ stages, ...more }));
   const never = 'warning UnreachableStage spec.stages[1].when';
   const failed = { when: 'phases.a == "Failed"' };
 
@@ -112,11 +112,11 @@ describe('unreachable stages', () => {
     ['a skip', [stage('a'), stage('b', { when: 'phases.a == "Skipped"' })], {}, []],
     ['a drill', [stage('a'), stage('b', { when: 'runMode == "Drill"' })], {}, []],
     ['a mode', [stage('a'), stage('b', { when: 'mode == "delete"' })], {}, []],
-  ])('%s', (_, stages, more, expected) => expect(judge(stages, more)).toEqual(expected));
+  ])('%s', (_, stages, more, expected) => expect(check(stages, more)).toEqual(expected));
 
   it('are not reported if the condition depends on a parameter', () => {
     const stages = [stage('a'), stage('b', { when: 'params.x == "1" && phases.a == "Failed"' })];
-    expect(judge(stages, { globalParams: [{ name: 'x', value: '0' }] })).toEqual([]);
+    expect(check(stages, { globalParams: [{ name: 'x', value: '0' }] })).toEqual([]);
   });
 
   it('are detected in bounded time', () => {

@@ -1,8 +1,8 @@
 /** Validates maps in which Kubernetes accepts only strings but YAML easily produces another type. */
-import { NO_TEXT_HINT } from '../../core/yaml-hints.js';
+import { QUOTE_STRING_HINT } from '../../core/yaml-hints.js';
 import { isObject } from '../../core/json.js';
 import type { Problem } from '../../core/problem.js';
-import { error, member, show } from '../../core/fields.js';
+import { error, childPath, formatFieldValue } from '../../core/fields.js';
 
 const IN_METADATA = ['labels', 'annotations'] as const;
 /** API groups whose specs embed metadata and selectors, and contain nothing that could be mistaken for those. */
@@ -18,7 +18,7 @@ const BY_KIND: Record<string, readonly string[]> = {
  * Finds non-string values in labels, annotations, selectors and the data of ConfigMaps and Secrets. The API server
  * rejects the whole object for one of these. Null is allowed, because it removes a key in a patch.
  */
-export function nonTexts(object: Record<string, unknown>): { path: string; value: unknown }[] {
+export function findNonStringValues(object: Record<string, unknown>): { path: string; value: unknown }[] {
   const { apiVersion, kind, metadata } = object;
   const maps: [at: string, map: unknown][] = metadataMaps(metadata, 'metadata');
   for (const field of BY_KIND[`${String(apiVersion)}/${String(kind)}`] ?? [])
@@ -27,21 +27,25 @@ export function nonTexts(object: Record<string, unknown>): { path: string; value
   if (group !== undefined && WITH_TEMPLATES.has(group)) maps.push(...mapsWithin(object.spec, 'spec'));
   return maps.flatMap(([at, map]) =>
     Object.entries(isObject(map) ? map : {}).flatMap(([key, value]) =>
-      typeof value === 'string' || value === null ? [] : [{ path: member(at, key), value }],
+      typeof value === 'string' || value === null ? [] : [{ path: childPath(at, key), value }],
     ),
   );
 }
 
 /**
- * Reports the values that {@link nonTexts} finds as errors.
+ * Reports the values that {@link findNonStringValues} finds as errors.
  *
  * @param which the message prefix
  * @param path the path of the field that contains the object
  */
-export const checkTextMaps = (object: Record<string, unknown>, which: string, path: string): Problem[] =>
-  nonTexts(object).map(({ path: at, value }) => {
-    const found = object.kind === 'Secret' ? 'not a string' : show(value);
-    return error(path, 'InvalidManifest', `${which}${at} is ${found}; must be a string: ${NO_TEXT_HINT}`);
+export const checkStringMaps = (object: Record<string, unknown>, which: string, path: string): Problem[] =>
+  findNonStringValues(object).map(({ path: at, value }) => {
+    const found = object.kind === 'Secret' ? 'not a string' : formatFieldValue(value);
+    return error(
+      path,
+      'InvalidManifest',
+      `${which}${at} is ${found}; must be a string: ${QUOTE_STRING_HINT}`,
+    );
   });
 
 function metadataMaps(metadata: unknown, at: string): [at: string, map: unknown][] {
@@ -49,10 +53,10 @@ function metadataMaps(metadata: unknown, at: string): [at: string, map: unknown]
 }
 
 function mapsWithin(value: unknown, at: string): [at: string, map: unknown][] {
-  if (Array.isArray(value)) return value.flatMap((item, index) => mapsWithin(item, member(at, index)));
+  if (Array.isArray(value)) return value.flatMap((item, index) => mapsWithin(item, childPath(at, index)));
   if (!isObject(value)) return [];
   return Object.entries(value).flatMap(([key, inner]) => {
-    const where = member(at, key);
+    const where = childPath(at, key);
     if (SELECTORS.has(key)) return [[where, inner] as [string, unknown]];
     return key === 'metadata' ? metadataMaps(inner, where) : mapsWithin(inner, where);
   });

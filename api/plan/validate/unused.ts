@@ -1,6 +1,6 @@
 import { isActionType } from '../actions/table.js';
 import type { Problem } from '../../core/problem.js';
-import type { Mention } from '../template/references.js';
+import type { FieldReferences } from '../template/references.js';
 import type { Action, Parameter } from '../types.js';
 import { warning } from '../../core/fields.js';
 
@@ -11,7 +11,7 @@ import { warning } from '../../core/fields.js';
 export function checkUnused(
   parameters: readonly Parameter[],
   actions: readonly Action[],
-  mentions: readonly Mention[],
+  mentions: readonly FieldReferences[],
 ): Problem[] {
   if (!actions.every((action) => isActionType(action.type))) return [];
   if (mentions.some((mention) => mention.dynamic.has('params'))) return [];

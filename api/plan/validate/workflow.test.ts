@@ -148,12 +148,12 @@ describe('schema validation', () => {
 });
 
 const watched = { apiVersion: 'v1', kind: 'Pod', name: 'x' };
-const ask = (name: string, block: Loose): Loose => ({
+const approval = (name: string, block: Loose): Loose => ({
   name,
   type: 'Approval',
   approval: { message: 'go?', ...block },
 });
-const tell = (name: string, block: Loose): Loose => ({ name, type: 'Notify', notify: block });
+const notify = (name: string, block: Loose): Loose => ({ name, type: 'Notify', notify: block });
 const wait = (name: string, block: Loose): Loose => ({ name, type: 'Wait', wait: block });
 
 const nest = (name: string, block: Loose, more: Loose = {}): Loose => ({
@@ -275,15 +275,15 @@ describe('rules', () => {
     [
       'an approval needs enough approvers and a valid timeout',
       [
-        ask('a', { approvers: { users: ['alice', 'bob'] }, timeout: '24h' }),
-        ask('b', { approvers: {} }),
-        ask('c', { approvers: { users: ['alice', 'alice'] }, quorum: 2 }),
-        ask('d', { approvers: { users: ['alice'] } }),
-        ask('e', { approvers: { groups: ['ops'] }, quorum: 3, defaultOutcome: 'Approve' }),
-        ask('f', { approvers: { groups: ['ops'] }, timeout: '1000h' }),
-        ask('g', { approvers: { groups: ['ops'] }, timeout: '1h', defaultOutcome: 'Approve' }),
-        { ...ask('h', { approvers: { groups: ['ops'] } }), timeout: '5m' },
-        http('i', { rollback: { ...ask('x', { approvers: { groups: ['ops'] } }) } }),
+        approval('a', { approvers: { users: ['alice', 'bob'] }, timeout: '24h' }),
+        approval('b', { approvers: {} }),
+        approval('c', { approvers: { users: ['alice', 'alice'] }, quorum: 2 }),
+        approval('d', { approvers: { users: ['alice'] } }),
+        approval('e', { approvers: { groups: ['ops'] }, quorum: 3, defaultOutcome: 'Approve' }),
+        approval('f', { approvers: { groups: ['ops'] }, timeout: '1000h' }),
+        approval('g', { approvers: { groups: ['ops'] }, timeout: '1h', defaultOutcome: 'Approve' }),
+        { ...approval('h', { approvers: { groups: ['ops'] } }), timeout: '5m' },
+        http('i', { rollback: { ...approval('x', { approvers: { groups: ['ops'] } }) } }),
       ],
       [
         'error InvalidField spec.actions[1].approval.approvers',
@@ -299,17 +299,17 @@ describe('rules', () => {
     [
       'a notification needs one destination that matches its type, and must not contain secrets',
       [
-        tell('a', { type: 'Webhook', url: 'https://x.example/{{ .params.p | default "a" }}' }),
-        tell('b', {
+        notify('a', { type: 'Webhook', url: 'https://x.example/{{ .params.p | default "a" }}' }),
+        notify('b', {
           type: 'Slack',
           urlFrom: { secretKeyRef: { name: 's', key: 'url' } },
           template: 'at {{ .planName }}',
         }),
-        tell('c', { type: 'Slack', url: 'https://hooks.example/T/B' }),
-        tell('d', { type: 'Webhook' }),
-        tell('e', { type: 'Lark', url: 'https://x.example/', headersFrom: [] }),
-        tell('f', { type: 'Webhook', url: 'ftp://x.example/' }),
-        tell('g', { type: 'Webhook', url: 'https://x.example/', template: '{{ .params.db_password }}' }),
+        notify('c', { type: 'Slack', url: 'https://hooks.example/T/B' }),
+        notify('d', { type: 'Webhook' }),
+        notify('e', { type: 'Lark', url: 'https://x.example/', headersFrom: [] }),
+        notify('f', { type: 'Webhook', url: 'ftp://x.example/' }),
+        notify('g', { type: 'Webhook', url: 'https://x.example/', template: '{{ .params.db_password }}' }),
       ],
       [
         'warning SecretInSpec spec.actions[2].notify.url',
@@ -324,16 +324,16 @@ describe('rules', () => {
     [
       'an email needs valid addresses, and credentials need TLS',
       [
-        tell('a', {
+        notify('a', {
           type: 'Email',
           email: { host: 'mail.example', from: 'Dr <dr@x.example>', to: ['a@x.example'] },
         }),
-        tell('b', { type: 'Email' }),
-        tell('c', {
+        notify('b', { type: 'Email' }),
+        notify('c', {
           type: 'Email',
           email: { host: 'mail.example', from: 'nobody', to: ['a@x.example', 'b'] },
         }),
-        tell('d', {
+        notify('d', {
           type: 'Email',
           email: {
             host: 'mail.example',

@@ -1,20 +1,20 @@
 import { blockOf } from '../actions/action-defaults.js';
 import { findDescriptor } from '../actions/table.js';
-import { hookOf, rankOf } from '../order/hooks.js';
-import { literalPlaceholders, mergeParameters } from '../template/parameters.js';
+import { hookOf, hookRankOf } from '../order/hooks.js';
+import { warnAboutLiteralPlaceholders, mergeParameters } from '../template/parameters.js';
 import { dedupeProblems } from '../../core/problem.js';
 import type { Problem } from '../../core/problem.js';
-import { checkOutputs, mentionsOf } from '../template/references.js';
-import type { Mention } from '../template/references.js';
+import { checkOutputs, collectActionReferences } from '../template/references.js';
+import type { FieldReferences } from '../template/references.js';
 import { workflowSpecSchema } from '../schema/workflow.js';
 import type { Action, DRWorkflowSpec, Parameter } from '../types.js';
 import { checkAction } from './action.js';
-import { error, show, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { checkDependencies } from './graph.js';
 import { checkReferable, checkUnique } from './names.js';
 import { checkOutputFields } from './outputs.js';
-import { checkReadable } from './readable.js';
-import type { ReadableSpec } from './readable.js';
+import { validateSpecLeniently } from './readable.js';
+import type { LenientSpecSchema } from './readable.js';
 import { checkUnused } from './unused.js';
 
 export interface WorkflowCheckOptions {
@@ -32,10 +32,10 @@ export interface WorkflowCheckOptions {
  * particular plan must supply is checked when that plan is validated.
  */
 export function validateWorkflow(workflow: unknown, options: WorkflowCheckOptions = {}): Problem[] {
-  return checkReadable(READABLE, workflow, (spec) => checkWorkflowSpec(spec, options));
+  return validateSpecLeniently(READABLE, workflow, (spec) => checkWorkflowSpec(spec, options));
 }
 
-const READABLE: ReadableSpec<DRWorkflowSpec> = {
+const READABLE: LenientSpecSchema<DRWorkflowSpec> = {
   schema: workflowSpecSchema,
   kind: 'DRWorkflow',
   entries: { field: 'actions', standIn: (name) => ({ name, type: 'unreadable' }) },
@@ -44,7 +44,7 @@ const READABLE: ReadableSpec<DRWorkflowSpec> = {
 function checkWorkflowSpec(spec: DRWorkflowSpec, { supplied }: WorkflowCheckOptions): Problem[] {
   const { actions, parameters = [] } = spec;
   const path = 'spec.actions';
-  const mentions = actions.map((action, index) => mentionsOf(action, `${path}[${index}]`));
+  const mentions = actions.map((action, index) => collectActionReferences(action, `${path}[${index}]`));
   return dedupeProblems([
     ...checkExecutor(spec),
     ...checkDeclarations(parameters),
@@ -53,7 +53,7 @@ function checkWorkflowSpec(spec: DRWorkflowSpec, { supplied }: WorkflowCheckOpti
     ...checkDependencies(actions, path, 'action'),
     ...checkHookOrder(actions, path),
     ...actions.flatMap((action, index) => checkAction(action, `${path}[${index}]`)),
-    ...actions.flatMap((action, index) => advise(action, `${path}[${index}]`)),
+    ...actions.flatMap((action, index) => collectRecommendations(action, `${path}[${index}]`)),
     ...mentions.flat().flatMap((mention) => mention.problems),
     ...checkOutputs(actions, mentions),
     ...checkOutputFields(actions, path),
@@ -72,7 +72,7 @@ function checkExecutor(spec: DRWorkflowSpec): Problem[] {
   if (type === 'Argo') {
     return [warning(path, 'UnsupportedExecutor', 'is Argo, which is reserved; the workflow runs natively')];
   }
-  return [error(path, 'InvalidField', `is ${show(type)}; must be Native or Argo`)];
+  return [error(path, 'InvalidField', `is ${formatFieldValue(type)}; must be Native or Argo`)];
 }
 
 function checkDeclarations(parameters: readonly Parameter[]): Problem[] {
@@ -82,14 +82,14 @@ function checkDeclarations(parameters: readonly Parameter[]): Problem[] {
     ...checkReferable(parameters, path, 'parameter'),
     // The plan or execution that uses the workflow supplies the value.
     ...problems.filter((problem) => problem.reason !== 'MissingParameter'),
-    ...literalPlaceholders(parameters, path),
+    ...warnAboutLiteralPlaceholders(parameters, path),
   ];
 }
 
 /** A hook runs before or after the regular actions, regardless of its dependencies. */
 function checkHookOrder(actions: readonly Action[], path: string): Problem[] {
   const byName = new Map(actions.map((action) => [action.name, action]));
-  const rank = (action: Action): number => rankOf({ hook: hookOf(action)?.position });
+  const rank = (action: Action): number => hookRankOf({ hook: hookOf(action)?.position });
   const what = ({ hookType }: Action): string => (hookType ? `a ${hookType} hook` : 'not a hook');
   return actions.flatMap((action, index) =>
     (action.dependsOn ?? []).flatMap((name, dependency) => {
@@ -101,7 +101,7 @@ function checkHookOrder(actions: readonly Action[], path: string): Problem[] {
   );
 }
 
-function advise(action: Action, path: string): Problem[] {
+function collectRecommendations(action: Action, path: string): Problem[] {
   const descriptor = findDescriptor(action.type);
   const block = blockOf(action);
   if (descriptor === undefined || block === undefined) return [];
@@ -109,7 +109,7 @@ function advise(action: Action, path: string): Problem[] {
 }
 
 function checkUndeclared(
-  mentions: readonly Mention[],
+  mentions: readonly FieldReferences[],
   parameters: readonly Parameter[],
   supplied: ReadonlySet<string> | undefined,
 ): Problem[] {

@@ -14,7 +14,7 @@ export interface OutputReads {
 }
 
 /** `outputs.a.httpResponse.body.contains("x")` reads `httpResponse.body` of `a`. */
-export function outputReadsOf(ast: ASTNode): OutputReads {
+export function findOutputReads(ast: ASTNode): OutputReads {
   const reads: OutputReads = { named: new Map(), any: new Set() };
   const read = (name: string | undefined, path: string | undefined): void => {
     const paths = name === undefined ? reads.any : (reads.named.get(name) ?? new Set<string>());
@@ -22,7 +22,7 @@ export function outputReadsOf(ast: ASTNode): OutputReads {
     if (path !== undefined && path !== 'phase') paths.add(path);
   };
   const visit = (node: ASTNode): void => {
-    const chain = chainOf(node);
+    const chain = parseAccessChain(node);
     if (chain !== undefined) {
       const [name, ...steps] = chain.steps;
       const end = steps.indexOf(undefined);
@@ -30,12 +30,12 @@ export function outputReadsOf(ast: ASTNode): OutputReads {
       chain.computed.forEach(visit);
       return;
     }
-    const present = presenceOf(node);
+    const present = findPresenceTest(node);
     if (present !== undefined) {
       read(present, undefined);
       return;
     }
-    const keys = keysOnly(node);
+    const keys = findKeysOnlyOperand(node);
     for (const child of childrenOf(node)) if (child !== keys) visit(child);
   };
   visit(ast);
@@ -46,7 +46,7 @@ export function outputReadsOf(ast: ASTNode): OutputReads {
  * Parses a chain of accesses that starts at `outputs`. Returns undefined for any other node. A computed step is
  * undefined.
  */
-function chainOf(node: ASTNode): { steps: (string | undefined)[]; computed: ASTNode[] } | undefined {
+function parseAccessChain(node: ASTNode): { steps: (string | undefined)[]; computed: ASTNode[] } | undefined {
   const steps: (string | undefined)[] = [];
   const computed: ASTNode[] = [];
   let at = node;
@@ -70,17 +70,17 @@ function fixedStep(node: ASTNode): string | undefined {
 }
 
 /** The action name in `has(outputs.a)`. */
-function presenceOf(node: ASTNode): string | undefined {
+function findPresenceTest(node: ASTNode): string | undefined {
   if (node.op !== 'call' || node.args[0] !== 'has') return undefined;
   const [field] = node.args[1];
-  const steps = field === undefined ? undefined : chainOf(field)?.steps;
+  const steps = field === undefined ? undefined : parseAccessChain(field)?.steps;
   return steps?.length === 1 ? steps[0] : undefined;
 }
 
 const KEY_MACROS = new Set(['all', 'exists', 'exists_one', 'filter']);
 
 /** Returns the `outputs` operand if the node reads only its keys, which are the action names. */
-function keysOnly(node: ASTNode): ASTNode | undefined {
+function findKeysOnlyOperand(node: ASTNode): ASTNode | undefined {
   let operand: ASTNode | undefined;
   if (node.op === 'in') operand = node.args[1];
   // With two variables, a macro also iterates over the values.

@@ -4,7 +4,7 @@
  * `outputs["x-y"]["phase"]`. A mode needs no quotes, as in `mode == install`. Works on tokens, so string literals are
  * unchanged.
  */
-export function normaliseWhen(expression: string): { text: string } | { error: string } {
+export function normalizeWhen(expression: string): { text: string } | { error: string } {
   let text = '';
   let inBraces = false;
   let at = 0;

@@ -14,7 +14,7 @@ const scope: WhenScope = {
   phases: { step1: 'Succeeded', 'step-2': 'Skipped' },
 };
 
-const holds = (expression: string, over: Partial<WhenScope> = {}) => {
+const evaluate = (expression: string, over: Partial<WhenScope> = {}) => {
   expect(checkWhen(expression)).toEqual([]);
   return evaluateWhen(expression, { ...scope, ...over });
 };
@@ -39,7 +39,7 @@ describe('evaluateWhen', () => {
     ['params.env == ".outputs.step1.phase"', false],
     ['params.env == r"{a\\d}}" || params.on', true],
   ])('%s is %s [S4.7]', (expression, value) => {
-    expect(holds(expression)).toEqual({ value });
+    expect(evaluate(expression)).toEqual({ value });
   });
 
   test.each([
@@ -57,7 +57,7 @@ describe('evaluateWhen', () => {
     ['{{ .mode == "install" }}', 'install', true],
     ['((mode)) == ("install") && params.ratio == 0.50000000001', 'install', false],
   ])('%s with mode %s is %s', (expression, mode, value) => {
-    expect(holds(expression, { mode })).toEqual({ value });
+    expect(evaluate(expression, { mode })).toEqual({ value });
   });
 
   test.each([
@@ -73,8 +73,8 @@ describe('evaluateWhen', () => {
     ],
     ['(mode == "install" ? params.env : "x") == "prod"', true],
   ])('without a mode, comparisons with mode are true: %s is %s [S1.18]', (expression, value) => {
-    expect(holds(expression)).toEqual({ value });
-    expect(holds(expression, { mode: '' })).toEqual({ value });
+    expect(evaluate(expression)).toEqual({ value });
+    expect(evaluate(expression, { mode: '' })).toEqual({ value });
   });
 
   test.each([
@@ -85,7 +85,7 @@ describe('evaluateWhen', () => {
     ['params.env', 'must be true or false'],
     ['params.env > 3', 'is a string unless the workflow declares it with type number'],
   ])('%s evaluates to an error', (expression, message) => {
-    expect(holds(expression)).toEqual({ error: expect.stringContaining(message) as string });
+    expect(evaluate(expression)).toEqual({ error: expect.stringContaining(message) as string });
   });
 
   test('a regular expression with catastrophic backtracking times out [SEC11]', () => {

@@ -1,21 +1,21 @@
 import type { ASTNode, Environment } from '@marcbachmann/cel-js';
 import {
-  bounded,
-  boundedEnvironment,
-  celReason,
+  runWithCelTimeout,
+  createCelEnvironment,
+  describeCelError,
   describeValue,
   MAX_CONDITION_LENGTH,
-  whyForbidden,
-  shownCondition,
+  findForbiddenConstruct,
+  quoteCondition,
   toCel,
 } from '../../core/cel.js';
 import type { Problem } from '../../core/problem.js';
 import type { OutputViews } from '../snapshot/run.js';
 import type { Scalar } from '../schema/common.js';
-import { adaptMode, knownMode, nodesOf, usesMode } from '../../core/when-ast.js';
-import { outputReadsOf } from './when-outputs.js';
+import { adaptMode, normalizeMode, nodesOf, usesMode } from '../../core/when-ast.js';
+import { findOutputReads } from './when-outputs.js';
 import type { OutputReads } from './when-outputs.js';
-import { normaliseWhen } from './when-syntax.js';
+import { normalizeWhen } from './when-syntax.js';
 
 /** The variables available to a condition. */
 export interface WhenScope {
@@ -78,26 +78,28 @@ export function evaluateWhen(expression: string, scope: WhenScope): WhenResult {
     params: toCel(scope.params),
     outputs: toCel(scope.outputs),
     phases: toCel(scope.phases),
-    mode: knownMode(mode ?? ''),
+    mode: normalizeMode(mode ?? ''),
     runMode: scope.runMode,
     operation: scope.operation,
   };
   try {
     const adapted = usesMode(compiled.ast) ? adaptMode(compiled.ast, mode === undefined) : compiled.text;
     const evaluate = environment().parse(adapted);
-    const value = bounded(() => evaluate(context) as unknown);
+    const value = runWithCelTimeout(() => evaluate(context) as unknown);
     if (typeof value === 'boolean') return { value };
     return {
-      error: `${shownCondition(expression)} evaluates to ${describeValue(value)}; a condition must be true or false`,
+      error: `${quoteCondition(expression)} evaluates to ${describeValue(value)}; a condition must be true or false`,
     };
   } catch (error) {
-    return { error: `${shownCondition(expression)}: ${celReason(error)}${typeHint(expression, error)}` };
+    return {
+      error: `${quoteCondition(expression)}: ${describeCelError(error)}${typeHint(expression, error)}`,
+    };
   }
 }
 
 /** A parameter that is not declared as a number is a string, and CEL cannot compare a string with a number. */
 function typeHint(expression: string, error: unknown): string {
-  const isMismatch = celReason(error).startsWith('no such overload') && /\bparams\b/.test(expression);
+  const isMismatch = describeCelError(error).startsWith('no such overload') && /\bparams\b/.test(expression);
   return isMismatch
     ? '; a parameter is a string unless the workflow declares it with type number or boolean: declare the type, or compare with a string'
     : '';
@@ -116,7 +118,7 @@ export function whenReferences(expression: string): WhenReferences {
   const compiled = compile(expression);
   if ('ast' in compiled) {
     collect(compiled.ast, references);
-    references.outputReads = outputReadsOf(compiled.ast);
+    references.outputReads = findOutputReads(compiled.ast);
   }
   return references;
 }
@@ -135,29 +137,31 @@ function compile(expression: string): Compiled {
       error: `the condition has ${expression.length} characters, but the limit is ${MAX_CONDITION_LENGTH}`,
     };
   }
-  const normal = normaliseWhen(expression);
+  const normal = normalizeWhen(expression);
   if ('error' in normal)
-    return { error: `${shownCondition(expression)}: ${normal.error}; expected ${ALLOWED}` };
+    return { error: `${quoteCondition(expression)}: ${normal.error}; expected ${ALLOWED}` };
   try {
     const parsed = environment().parse(normal.text);
-    const refused = whyForbidden(parsed.ast, RESERVED);
-    if (refused !== undefined) return { error: `${shownCondition(expression)}: ${refused}` };
+    const refused = findForbiddenConstruct(parsed.ast, RESERVED);
+    if (refused !== undefined) return { error: `${quoteCondition(expression)}: ${refused}` };
     const checked = parsed.check();
     if (!checked.valid)
-      return { error: `${shownCondition(expression)}: ${celReason(checked.error)}; expected ${ALLOWED}` };
+      return {
+        error: `${quoteCondition(expression)}: ${describeCelError(checked.error)}; expected ${ALLOWED}`,
+      };
     if (checked.type !== 'bool' && checked.type !== 'dyn') {
       return {
-        error: `${shownCondition(expression)} evaluates to ${checked.type ?? 'something else'}; a condition must be true or false`,
+        error: `${quoteCondition(expression)} evaluates to ${checked.type ?? 'something else'}; a condition must be true or false`,
       };
     }
     return { ast: parsed.ast, text: normal.text };
   } catch (error) {
-    return { error: `${shownCondition(expression)}: ${celReason(error)}; expected ${ALLOWED}` };
+    return { error: `${quoteCondition(expression)}: ${describeCelError(error)}; expected ${ALLOWED}` };
   }
 }
 
 function environment(): Environment {
-  return boundedEnvironment()
+  return createCelEnvironment()
     .registerVariable('params', 'map<string, dyn>')
     .registerVariable('outputs', 'map<string, dyn>')
     .registerVariable('phases', 'map<string, string>')

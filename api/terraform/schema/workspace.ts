@@ -23,7 +23,7 @@ export const WORKSPACE_STATES = [
   'needs_reconcile',
 ] as const;
 
-const clock = (text: string) =>
+const timeOfDay = (text: string) =>
   z
     .string()
     .regex(/^([01][0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9])?$/, 'must be a time of day such as 07:00 or 22:30:00')
@@ -158,7 +158,7 @@ const modeFields = {
   lockReason: z.string().max(1000).optional().describe('Why the workspace is locked. Shown on waiting runs.'),
 } as const;
 
-const surroundingFields = {
+const integrationFields = {
   outputsSharing: z
     .enum(['none', 'all', 'specific'])
     .optional()
@@ -211,8 +211,8 @@ const surroundingFields = {
     .boolean()
     .optional()
     .describe('Whether the real infrastructure is periodically compared with the state (default true).'),
-  driftCheckStartTime: clock('Start of the daily window for drift checks (default 07:00:00).').optional(),
-  driftCheckEndTime: clock(
+  driftCheckStartTime: timeOfDay('Start of the daily window for drift checks (default 07:00:00).').optional(),
+  driftCheckEndTime: timeOfDay(
     'End of the window (default 22:00:00). If it is earlier than the start, the window ends on the next day.',
   ).optional(),
   driftCheckInterval: z
@@ -237,7 +237,7 @@ const surroundingFields = {
 } as const;
 
 export const workspaceSpecSchema = z
-  .object({ ...runtimeFields, ...modeFields, ...surroundingFields })
+  .object({ ...runtimeFields, ...modeFields, ...integrationFields })
   .meta(
     cel(
       {

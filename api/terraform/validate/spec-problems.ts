@@ -3,20 +3,20 @@
  * value and what is allowed.
  */
 import { parseDuration } from '../../core/duration.js';
-import { error, show } from '../../core/fields.js';
+import { error, formatFieldValue } from '../../core/fields.js';
 import type { Problem } from '../../core/problem.js';
-import { refuseConfig } from '../config-scan.js';
+import { validateConfigFiles } from '../config-scan.js';
 import type { ConfigurationSpec, VariableSpec } from '../schema/common.js';
 import type { TerraformRunSpec } from '../schema/run.js';
 import type { WorkspaceSpec } from '../schema/workspace.js';
-import { refuseVariableName } from '../variables.js';
+import { validateVariableName } from '../variables.js';
 
 /** The total size of inline files, in bytes (T1.2a). */
 const MAX_FILES_BYTES = 256 * 1024;
 const HOUR_MS = 3_600_000;
 
 /** The maximum timeouts that a workspace may set, in milliseconds. */
-const LONGEST = {
+const MAX_TIMEOUTS_MS = {
   planTimeout: 24 * HOUR_MS,
   applyTimeout: 7 * 24 * HOUR_MS,
   lockTimeout: 24 * HOUR_MS,
@@ -29,9 +29,9 @@ export function workspaceProblems(spec: WorkspaceSpec): Problem[] {
     ...variableProblems(spec.variables ?? [], 'spec.variables'),
     ...timeProblems(spec),
     ...quorumProblems(spec.approval),
-    ...repeated(spec.runTasks ?? [], 'spec.runTasks'),
-    ...repeated(spec.notifications ?? [], 'spec.notifications'),
-    ...repeated(
+    ...duplicateProblems(spec.runTasks ?? [], 'spec.runTasks'),
+    ...duplicateProblems(spec.notifications ?? [], 'spec.notifications'),
+    ...duplicateProblems(
       (spec.remoteData ?? []).map(({ dataName }) => ({ name: dataName })),
       'spec.remoteData',
       'dataName',
@@ -72,24 +72,24 @@ function configurationProblems({ files }: ConfigurationSpec, path: string, workd
   const read = entries
     .filter(([name]) => name.startsWith(folder) && !name.slice(folder.length).includes('/'))
     .map(([name, text]) => ({ name: name.slice(folder.length), text }));
-  const refusal = refuseConfig(read);
+  const refusal = validateConfigFiles(read);
   return refusal === undefined ? [] : [error(`${path}.files`, refusal.reason, refusal.message)];
 }
 
 function nameProblem(name: string, path: string): Problem[] {
   const parts = name.split('/');
-  const isGood =
+  const isValid =
     name.length <= 255 &&
     !name.includes('\0') &&
     !name.includes('\\') &&
     parts.every((part) => !/^\.{0,2}$/.test(part));
-  return isGood
+  return isValid
     ? []
     : [
         error(
           path,
           'InvalidField',
-          `has an invalid file name ${show(name)}; use a relative path such as modules/net/main.tf, without "..", of at most 255 characters`,
+          `has an invalid file name ${formatFieldValue(name)}; use a relative path such as modules/net/main.tf, without "..", of at most 255 characters`,
         ),
       ];
 }
@@ -102,8 +102,9 @@ export function variableProblems(
   const seen = new Map<string, number>();
   return variables.flatMap(({ key, variableType = 'terraform' }, index) => {
     const at = `${path}[${index}].key`;
-    const refusal = refuseVariableName({ key, variableType });
-    if (refusal !== undefined) return [error(at, refusal.reason, `is ${show(key)}: ${refusal.message}`)];
+    const refusal = validateVariableName({ key, variableType });
+    if (refusal !== undefined)
+      return [error(at, refusal.reason, `is ${formatFieldValue(key)}: ${refusal.message}`)];
     const id = `${variableType} ${key}`;
     const first = seen.get(id);
     if (first === undefined) seen.set(id, index);
@@ -113,35 +114,35 @@ export function variableProblems(
           error(
             at,
             'InvalidVariable',
-            `is ${show(key)}, which duplicates ${path}[${first}].key of the same type; must be unique`,
+            `is ${formatFieldValue(key)}, which duplicates ${path}[${first}].key of the same type; must be unique`,
           ),
         ];
   });
 }
 
 function timeProblems(spec: WorkspaceSpec): Problem[] {
-  return Object.entries(LONGEST).flatMap(([field, longest]) => {
-    const text = spec[field as keyof typeof LONGEST];
+  return Object.entries(MAX_TIMEOUTS_MS).flatMap(([field, longest]) => {
+    const text = spec[field as keyof typeof MAX_TIMEOUTS_MS];
     const ms = text === undefined ? undefined : parseDuration(text);
     if (ms === undefined || (ms > 0 && ms <= longest)) return [];
     return [
       error(
         `spec.${field}`,
         'InvalidField',
-        `is ${show(text)}; must be more than 0s and at most ${longest / HOUR_MS}h`,
+        `is ${formatFieldValue(text)}; must be more than 0s and at most ${longest / HOUR_MS}h`,
       ),
     ];
   });
 }
 
 function quorumProblems({ approvers, quorum = 1 }: WorkspaceSpec['approval'] = {}): Problem[] {
-  const people = new Set(approvers?.users).size;
-  if (approvers === undefined || (approvers.groups ?? []).length > 0 || quorum <= people) return [];
-  const message = `is ${quorum}; must be at most ${people}, the number of users in spec.approval.approvers`;
+  const userCount = new Set(approvers?.users).size;
+  if (approvers === undefined || (approvers.groups ?? []).length > 0 || quorum <= userCount) return [];
+  const message = `is ${quorum}; must be at most ${userCount}, the number of users in spec.approval.approvers`;
   return [error('spec.approval.quorum', 'InvalidField', message)];
 }
 
-function repeated(entries: readonly { name: string }[], path: string, field = 'name'): Problem[] {
+function duplicateProblems(entries: readonly { name: string }[], path: string, field = 'name'): Problem[] {
   return entries.flatMap(({ name }, index) => {
     const first = entries.findIndex((entry) => entry.name === name);
     return first === index
@@ -150,7 +151,7 @@ function repeated(entries: readonly { name: string }[], path: string, field = 'n
           error(
             `${path}[${index}].${field}`,
             'Duplicate',
-            `is ${show(name)}, which duplicates ${path}[${first}].${field}; must be unique`,
+            `is ${formatFieldValue(name)}, which duplicates ${path}[${first}].${field}; must be unique`,
           ),
         ];
   });
@@ -166,7 +167,7 @@ function zoneProblems(zone: string | undefined): Problem[] {
       error(
         'spec.driftCheckTimeZone',
         'InvalidField',
-        `is ${show(zone)}; must be a known time zone, such as UTC or Europe/Berlin`,
+        `is ${formatFieldValue(zone)}; must be a known time zone, such as UTC or Europe/Berlin`,
       ),
     ];
   }

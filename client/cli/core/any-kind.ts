@@ -12,7 +12,7 @@ import { oneLine } from './render/text.js';
 import { age } from './render/time.js';
 
 /** Lists all objects of a kind, sorted by namespace and name. An undefined namespace means all namespaces. */
-export async function listAny(
+export async function listObjectsOfKind(
   kube: KubeClient,
   { group, version, kind, scope }: KindDescriptor,
   namespace: string | undefined,
@@ -22,8 +22,8 @@ export async function listAny(
     { apiVersion: `${group}/${version}`, kind },
     scope === 'Namespaced' ? namespace : undefined,
   );
-  const placeOf = ({ metadata }: KubeObject): string => `${metadata.namespace ?? ''}/${metadata.name}`;
-  return items.sort((a, b) => placeOf(a).localeCompare(placeOf(b)));
+  const sortKey = ({ metadata }: KubeObject): string => `${metadata.namespace ?? ''}/${metadata.name}`;
+  return items.sort((a, b) => sortKey(a).localeCompare(sortKey(b)));
 }
 
 /**
@@ -31,10 +31,10 @@ export async function listAny(
  *
  * @throws CliError if the object does not exist
  */
-export async function getAny(
+export async function getObjectOfKind(
   kube: KubeClient,
   { group, version, kind, scope, word, words }: KindDescriptor,
-  at: { namespace: string; name: string; say: (command: string) => string },
+  at: { namespace: string; name: string; formatCommand: (command: string) => string },
 ): Promise<KubeObject> {
   const within = scope === 'Namespaced' ? { namespace: at.namespace } : {};
   const found = await kube.get<KubeObject>({
@@ -46,12 +46,12 @@ export async function getAny(
   if (found !== undefined) return found;
   const where = scope === 'Namespaced' ? ` in namespace ${at.namespace}` : '';
   throw new CliError(`${word} "${at.name}" not found${where}`, {
-    hints: [`to list them, run: ${at.say(`get ${words}`)}`],
+    hints: [`to list them, run: ${at.formatCommand(`get ${words}`)}`],
   });
 }
 
 /** Builds the table header and rows as `kubectl get` would show them. */
-export function rowsOfAny(
+export function buildObjectTable(
   { columns }: KindDescriptor,
   objects: readonly KubeObject[],
   { now, withNamespace }: { now: number; withNamespace: boolean },
@@ -62,13 +62,13 @@ export function rowsOfAny(
     rows: objects.map((object) => [
       ...(withNamespace ? [oneLine(object.metadata.namespace ?? '')] : []),
       oneLine(object.metadata.name),
-      ...shown.map((column) => cellOf(column, object, now)),
+      ...shown.map((column) => formatCell(column, object, now)),
     ]),
   };
 }
 
 /** Describes an object: its name, all printer columns, and its conditions. */
-export function describeAny(
+export function describeGenericObject(
   { word, columns }: KindDescriptor,
   object: KubeObject,
   { style, now }: { style: Style; now: number },
@@ -81,7 +81,7 @@ export function describeAny(
       ['Namespace', metadata.namespace === undefined ? undefined : oneLine(metadata.namespace)],
       ...columns
         .filter(({ jsonPath }) => jsonPath !== '.metadata.creationTimestamp')
-        .map((column) => [column.name, cellOf(column, object, now)] as const),
+        .map((column) => [column.name, formatCell(column, object, now)] as const),
       ['Created', timeWithAge(metadata.creationTimestamp, age(metadata.creationTimestamp, now))],
     ],
     style,
@@ -109,7 +109,7 @@ function conditionsOf({ status }: KubeObject & { status?: unknown }): Record<str
   }));
 }
 
-function cellOf({ type, jsonPath }: PrinterColumn, object: KubeObject, now: number): string {
+function formatCell({ type, jsonPath }: PrinterColumn, object: KubeObject, now: number): string {
   const path = readJsonPath(jsonPath);
   const [value] = path.ok ? findByPath(path.steps, object) : [];
   return type === 'date' ? age(textOf(value) || undefined, now) : oneLine(textOf(value));

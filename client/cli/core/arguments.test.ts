@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { describe, expect, it } from 'vitest';
-import { guardPassThrough } from './arguments.js';
+import { separateKubectlArguments } from './arguments.js';
 
 const program = new Command()
   .option('--data-dir <dir>')
@@ -10,7 +10,7 @@ const program = new Command()
 
 describe('arguments for kubectl', () => {
   it('does not parse options that follow kubectl', () => {
-    expect(guardPassThrough(program, ['kubectl', 'get', 'drpx', '-n', 'x', '--help'])).toEqual([
+    expect(separateKubectlArguments(program, ['kubectl', 'get', 'drpx', '-n', 'x', '--help'])).toEqual([
       'kubectl',
       '--',
       'get',
@@ -23,17 +23,17 @@ describe('arguments for kubectl', () => {
 
   it('finds the command after options with and without a value', () => {
     expect(
-      guardPassThrough(program, ['--no-color', '--data-dir', 'kubectl', 'kubectl', '-o', 'yaml']),
+      separateKubectlArguments(program, ['--no-color', '--data-dir', 'kubectl', 'kubectl', '-o', 'yaml']),
     ).toEqual(['--no-color', '--data-dir', 'kubectl', 'kubectl', '--', '-o', 'yaml']);
   });
 
   it('skips option values in both the separate and the = form', () => {
     const words = ['--encryption-keys', 'secret:ns/keys', '-n', 'kubectl', '--namespace=x', 'kubectl', 'get'];
-    expect(guardPassThrough(program, words)).toEqual([...words.slice(0, -1), '--', 'get']);
+    expect(separateKubectlArguments(program, words)).toEqual([...words.slice(0, -1), '--', 'get']);
   });
 
   it('leaves other commands unchanged', () => {
-    expect(guardPassThrough(program, ['run', 'kubectl'])).toEqual(['run', 'kubectl']);
-    expect(guardPassThrough(program, ['--help'])).toEqual(['--help']);
+    expect(separateKubectlArguments(program, ['run', 'kubectl'])).toEqual(['run', 'kubectl']);
+    expect(separateKubectlArguments(program, ['--help'])).toEqual(['--help']);
   });
 });

@@ -1,7 +1,10 @@
 import type { Command } from 'commander';
 
 /** Inserts `--` after the `kubectl` subcommand so that all remaining arguments, including flags, go to kubectl. */
-export function guardPassThrough({ options }: Pick<Command, 'options'>, args: readonly string[]): string[] {
+export function separateKubectlArguments(
+  { options }: Pick<Command, 'options'>,
+  args: readonly string[],
+): string[] {
   const takesNext = (word: string): boolean =>
     options.some(({ required, long, short }) => required && (word === long || word === short));
   let at = 0;

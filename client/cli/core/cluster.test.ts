@@ -16,27 +16,27 @@ const kubeconfig = (context: string, namespace?: string): string =>
   });
 
 let folder: string;
-let own: string;
+let userKubeconfig: string;
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-cluster-'));
-  own = join(folder, 'own.yaml');
-  await writeFile(own, kubeconfig('production', 'payments'));
+  userKubeconfig = join(folder, 'own.yaml');
+  await writeFile(userKubeconfig, kubeconfig('production', 'payments'));
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-async function bringUp(): Promise<void> {
+async function writeLocalEnvironment(): Promise<void> {
   await writeFile(join(folder, 'kubeconfig'), kubeconfig('drover'));
   await writeFile(join(folder, 'endpoints.json'), JSON.stringify({ temporal: '127.0.0.1:7233' }));
 }
 
-const plainly = { env: {}, asKubectlPlugin: false };
+const standalone = { env: {}, asKubectlPlugin: false };
 const asPlugin = { env: {}, asKubectlPlugin: true };
 
 describe('cluster selection', () => {
   it('uses the data directory of a running environment', async () => {
-    await bringUp();
-    const cluster = await openCluster({ dataDir: folder }, plainly);
+    await writeLocalEnvironment();
+    const cluster = await openCluster({ dataDir: folder }, standalone);
     expect(cluster.context).toBe('drover');
     expect(cluster.namespace).toBe('default');
     expect(cluster.embedded?.endpoints.temporal).toBe('127.0.0.1:7233');
@@ -52,55 +52,55 @@ describe('cluster selection', () => {
         join(folder, 'endpoints.json'),
         JSON.stringify({ kubernetes, temporal: '127.0.0.1:7233' }),
       );
-      vi.stubEnv('KUBECONFIG', own);
+      vi.stubEnv('KUBECONFIG', userKubeconfig);
       onTestFinished(() => void vi.unstubAllEnvs());
-      const cluster = await openCluster({ dataDir: folder, useCurrentCluster: true }, plainly);
+      const cluster = await openCluster({ dataDir: folder, useCurrentCluster: true }, standalone);
       expect(cluster.context).toBe('production');
       expect(cluster.embedded?.endpoints.temporal).toBe(temporal);
     },
   );
 
   it('prefers an explicit kubeconfig to a running data directory', async () => {
-    await bringUp();
-    const cluster = await openCluster({ dataDir: folder, kubeconfig: own }, plainly);
+    await writeLocalEnvironment();
+    const cluster = await openCluster({ dataDir: folder, kubeconfig: userKubeconfig }, standalone);
     expect(cluster.context).toBe('production');
     expect(cluster.namespace).toBe('payments');
     expect(cluster.embedded).toBeUndefined();
   });
 
   it('prefers an explicit namespace to that of the context', async () => {
-    const cluster = await openCluster({ kubeconfig: own, namespace: 'other' }, plainly);
+    const cluster = await openCluster({ kubeconfig: userKubeconfig, namespace: 'other' }, standalone);
     expect(cluster.namespace).toBe('other');
   });
 
   it('never uses the KUBECONFIG variable without a flag', async () => {
     const error = await chooseKubeconfig(
       { dataDir: join(folder, 'none') },
-      { env: { KUBECONFIG: own }, asKubectlPlugin: false },
+      { env: { KUBECONFIG: userKubeconfig }, asKubectlPlugin: false },
     ).catch((caught: unknown) => caught);
     expect(error).toBeInstanceOf(CliError);
     expect((error as CliError).message).toContain('nothing is running in');
-    expect((error as CliError).hints.join('\n')).toContain(`KUBECONFIG=${own} is not used`);
+    expect((error as CliError).hints.join('\n')).toContain(`KUBECONFIG=${userKubeconfig} is not used`);
   });
 
   it('uses the current cluster on request, and as a kubectl plugin', async () => {
-    expect(await chooseKubeconfig({ useCurrentCluster: true }, plainly)).toEqual({ kind: 'user' });
+    expect(await chooseKubeconfig({ useCurrentCluster: true }, standalone)).toEqual({ kind: 'user' });
     expect(await chooseKubeconfig({}, asPlugin)).toEqual({ kind: 'user' });
   });
 
   it('uses a data directory as a kubectl plugin only if it is specified', async () => {
-    await bringUp();
+    await writeLocalEnvironment();
     expect((await chooseKubeconfig({ dataDir: folder }, asPlugin)).kind).toBe('embedded');
   });
 
   it('rejects mutually exclusive flags', async () => {
-    await expect(chooseKubeconfig({ kubeconfig: own, useCurrentCluster: true }, plainly)).rejects.toThrow(
-      'are mutually exclusive',
-    );
+    await expect(
+      chooseKubeconfig({ kubeconfig: userKubeconfig, useCurrentCluster: true }, standalone),
+    ).rejects.toThrow('are mutually exclusive');
   });
 
   it('lists the available contexts when one is unknown', async () => {
-    const error = await openCluster({ kubeconfig: own, context: 'staging' }, plainly).catch(
+    const error = await openCluster({ kubeconfig: userKubeconfig, context: 'staging' }, standalone).catch(
       (caught: unknown) => caught,
     );
     expect((error as CliError).message).toContain('has no context "staging"');
@@ -108,11 +108,11 @@ describe('cluster selection', () => {
   });
 
   it('reports a missing or invalid kubeconfig file', async () => {
-    await expect(openCluster({ kubeconfig: join(folder, 'missing') }, plainly)).rejects.toThrow(
+    await expect(openCluster({ kubeconfig: join(folder, 'missing') }, standalone)).rejects.toThrow(
       /kubeconfig file .* not found/,
     );
     const broken = join(folder, 'broken');
     await writeFile(broken, 'contexts: [');
-    await expect(openCluster({ kubeconfig: broken }, plainly)).rejects.toThrow('cannot read kubeconfig');
+    await expect(openCluster({ kubeconfig: broken }, standalone)).rejects.toThrow('cannot read kubeconfig');
   });
 });

@@ -61,7 +61,7 @@ export async function openCluster(choice: ClusterChoice, environment: ClusterEnv
     import('../../../kube/kubeconfig-client.js'),
   ]);
   const config = new KubeConfig();
-  const file = load(config, source, environment.env);
+  const file = loadKubeconfig(config, source, environment.env);
   if (choice.context !== undefined) useContext(config, choice.context, file);
   const context = config.getContextObject(config.getCurrentContext());
   if (context === null || config.getCurrentCluster() === null) {
@@ -77,14 +77,14 @@ export async function openCluster(choice: ClusterChoice, environment: ClusterEnv
     embedded:
       source.kind === 'embedded'
         ? { paths: source.paths, endpoints: source.endpoints }
-        : await dataDirServing(kube.server, choice),
+        : await findDataDirForServer(kube.server, choice),
   };
 }
 
 /**
  * After `up --use-current-cluster`, users keep passing that flag and expect the Temporal server and keys of that `up`.
  */
-async function dataDirServing(server: string, choice: ClusterChoice): Promise<Cluster['embedded']> {
+async function findDataDirForServer(server: string, choice: ClusterChoice): Promise<Cluster['embedded']> {
   if (choice.useCurrentCluster !== true) return undefined;
   const paths = dataPaths(choice.dataDir ?? DEFAULT_DATA_DIR);
   const endpoints = await readEndpoints(paths.endpoints);
@@ -119,12 +119,12 @@ export async function chooseKubeconfig(
     }
     return { kind: 'user' };
   }
-  if (choice.dataDir !== undefined) throw notUp(paths.root, environment);
+  if (choice.dataDir !== undefined) throw noClusterError(paths.root, environment);
   if (choice.context !== undefined) return { kind: 'user' };
-  throw notUp(paths.root, environment);
+  throw noClusterError(paths.root, environment);
 }
 
-function notUp(root: string, environment: ClusterEnvironment): CliError {
+function noClusterError(root: string, environment: ClusterEnvironment): CliError {
   const kubeconfig = environment.env['KUBECONFIG'];
   return new CliError(`no cluster selected: nothing is running in ${root}`, {
     hints: [
@@ -136,7 +136,7 @@ function notUp(root: string, environment: ClusterEnvironment): CliError {
 }
 
 /** Loads a kubeconfig and returns a description of its source. */
-function load(config: KubeConfig, source: KubeconfigSource, env: NodeJS.ProcessEnv): string {
+function loadKubeconfig(config: KubeConfig, source: KubeconfigSource, env: NodeJS.ProcessEnv): string {
   const file =
     source.kind === 'file' ? source.file : source.kind === 'embedded' ? source.paths.kubeconfig : undefined;
   if (file === undefined) {

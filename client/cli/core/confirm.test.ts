@@ -1,10 +1,10 @@
 import { PassThrough } from 'node:stream';
 import { describe, expect, it } from 'vitest';
-import { ask } from './confirm.js';
+import { askYesNo } from './confirm.js';
 import { createStyle } from './render/style.js';
 
 /** Prompts, types `typed`, and returns the answer and all output. */
-async function asked(typed: string, color: boolean): Promise<{ answer: boolean; written: string }> {
+async function answerPrompt(typed: string, color: boolean): Promise<{ answer: boolean; written: string }> {
   const input = new PassThrough();
   const output = new PassThrough();
   let written = '';
@@ -14,32 +14,32 @@ async function asked(typed: string, color: boolean): Promise<{ answer: boolean; 
     // The prompt reads input only after it has been written.
     if (!wasAsked && written.includes('(y/N)')) setImmediate(() => input.write(typed));
   });
-  const answer = await ask('Start this run?', createStyle({ color, unicode: true }), { input, output });
+  const answer = await askYesNo('Start this run?', createStyle({ color, unicode: true }), { input, output });
   return { answer, written };
 }
 
 // oxlint-disable-next-line no-control-regex -- matches ANSI color sequences
-const COLOURS = /\x1b\[[0-9;]*m/;
+const COLORS = /\x1b\[[0-9;]*m/;
 
 describe('a confirmation prompt', () => {
   it('has no colors when they are disabled', async () => {
-    const plain = await asked('y\r', false);
+    const plain = await answerPrompt('y\r', false);
     expect(plain.answer).toBe(true);
     expect(plain.written).toContain('Start this run?');
-    expect(plain.written).not.toMatch(COLOURS);
-    expect((await asked('y\r', true)).written).toMatch(COLOURS);
+    expect(plain.written).not.toMatch(COLORS);
+    expect((await answerPrompt('y\r', true)).written).toMatch(COLORS);
   });
 
   it('defaults to no unless the answer is yes', async () => {
-    expect((await asked('\r', false)).answer).toBe(false);
-    expect((await asked('n\r', false)).answer).toBe(false);
-    expect((await asked('yellow\r', false)).answer).toBe(false);
-    expect((await asked('Yes\r', false)).answer).toBe(true);
+    expect((await answerPrompt('\r', false)).answer).toBe(false);
+    expect((await answerPrompt('n\r', false)).answer).toBe(false);
+    expect((await answerPrompt('yellow\r', false)).answer).toBe(false);
+    expect((await answerPrompt('Yes\r', false)).answer).toBe(true);
   });
 
   it('returns no when the input ends', async () => {
     const input = new PassThrough();
-    const asking = ask('Start?', createStyle({ color: false, unicode: true }), {
+    const asking = askYesNo('Start?', createStyle({ color: false, unicode: true }), {
       input,
       output: new PassThrough(),
     });

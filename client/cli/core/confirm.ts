@@ -5,7 +5,7 @@ import type { Style } from './render/style.js';
 import type { Terminal } from './terminal.js';
 
 /** What a mutating command is about to do. */
-export interface Intent {
+export interface ConfirmationPrompt {
   /** For example, `Start this run?`. */
   question: string;
   /** Name and value pairs that describe the affected objects, in display order. */
@@ -19,12 +19,16 @@ export interface Intent {
  *
  * @throws CliError if the user declines or the terminal is not interactive.
  */
-export async function confirmIntent(terminal: Terminal, intent: Intent, yes: boolean): Promise<void> {
-  const width = Math.max(...intent.facts.map(([name]) => name.length));
-  for (const [name, value] of intent.facts) {
+export async function confirmAction(
+  terminal: Terminal,
+  prompt: ConfirmationPrompt,
+  yes: boolean,
+): Promise<void> {
+  const width = Math.max(...prompt.facts.map(([name]) => name.length));
+  for (const [name, value] of prompt.facts) {
     terminal.note(`  ${terminal.noteStyle.dim(name.padEnd(width))}  ${value}`);
   }
-  for (const warning of intent.warnings ?? [])
+  for (const warning of prompt.warnings ?? [])
     terminal.note(`  ${terminal.noteStyle.warn(`warning: ${warning}`)}`);
   if (yes) return;
   if (!terminal.interactive) {
@@ -33,7 +37,7 @@ export async function confirmIntent(terminal: Terminal, intent: Intent, yes: boo
       exitCode: EXIT.notConfirmed,
     });
   }
-  const answer = await ask(intent.question, terminal.noteStyle, { output: process.stderr });
+  const answer = await askYesNo(prompt.question, terminal.noteStyle, { output: process.stderr });
   if (!answer) throw new CliError('not confirmed; nothing was changed', { exitCode: EXIT.notConfirmed });
 }
 
@@ -44,7 +48,7 @@ interface Streams {
 }
 
 /** Asks a yes/no question. Ctrl-C and end of input count as no. */
-export async function ask(question: string, style: Style, streams: Streams): Promise<boolean> {
+export async function askYesNo(question: string, style: Style, streams: Streams): Promise<boolean> {
   const { input = process.stdin, output } = streams;
   const lines = createInterface({ input, output });
   lines.once('SIGINT', () => {

@@ -26,10 +26,10 @@ export interface CommandContext {
   readonly now: () => number;
   readonly openCluster: () => Promise<Cluster>;
   /** Formats a suggested command line, adding the CLI's name and the flags that select the same cluster. */
-  readonly say: (command: string) => string;
+  readonly formatCommand: (command: string) => string;
 }
 
-export function createContext(parts: {
+export function createCommandContext(parts: {
   terminal: Terminal;
   environment: ClusterEnvironment;
   options: GlobalOptions;
@@ -44,7 +44,7 @@ export function createContext(parts: {
     dataDir: options.dataDir ?? DEFAULT_DATA_DIR,
     now: () => Date.now(),
     openCluster: () => openCluster(options, environment),
-    say: (command) => [program, command, ...clusterFlags(options)].join(' '),
+    formatCommand: (command) => [program, command, ...clusterFlags(options)].join(' '),
   };
 }
 
@@ -58,7 +58,7 @@ export const temporalAddress = ({
 function clusterFlags(options: GlobalOptions): string[] {
   const flags: string[] = [];
   const add = (name: string, value: string | undefined): void => {
-    if (value !== undefined) flags.push(name, quoted(value));
+    if (value !== undefined) flags.push(name, quoteShellWord(value));
   };
   add('-n', options.namespace);
   add('--context', options.context);
@@ -70,5 +70,5 @@ function clusterFlags(options: GlobalOptions): string[] {
 }
 
 /** Quotes a word for the shell, if needed. */
-export const quoted = (word: string): string =>
+export const quoteShellWord = (word: string): string =>
   /^[A-Za-z0-9_./:@%+,=-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;

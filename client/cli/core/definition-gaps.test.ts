@@ -1,18 +1,18 @@
 import { expect, it } from 'vitest';
 import { KINDS } from '../../../api/kinds.js';
 import type { RawRequest } from '../../../kube/transport.js';
-import { readDefinitionGaps } from './definition-gaps.js';
+import { readCrdGaps } from './definition-gaps.js';
 
 it("looks up the CRDs of each API group in that group's OpenAPI document", async () => {
-  const asked: string[] = [];
+  const requestedPaths: string[] = [];
   const raw = <T>({ path }: RawRequest): Promise<T> => {
-    asked.push(path);
+    requestedPaths.push(path);
     const paths = { 'apis/iac.drover.dev/v1alpha1': { serverRelativeURL: '/openapi/v3/iac' } };
     const answer = path === '/openapi/v3' ? { paths } : { components: { schemas: {} } };
     return Promise.resolve(answer as T);
   };
-  const gaps = await readDefinitionGaps({ raw });
+  const gaps = await readCrdGaps({ raw });
   expect(gaps.map(({ kind }) => kind)).toEqual(KINDS.map(({ kind }) => kind));
   expect(gaps.every(({ state }) => state === 'missing')).toBe(true);
-  expect(asked).toContain('/openapi/v3/iac');
+  expect(requestedPaths).toContain('/openapi/v3/iac');
 });

@@ -1,5 +1,5 @@
-import { definitionGaps } from '../../../api/core/definition-gap.js';
-import type { DefinitionGap } from '../../../api/core/definition-gap.js';
+import { diffCrds } from '../../../api/core/definition-gap.js';
+import type { CrdDifference } from '../../../api/core/definition-gap.js';
 import type { KindDescriptor } from '../../../api/core/kind-descriptor.js';
 import { KINDS } from '../../../api/kinds.js';
 import type { KubeClient } from '../../../kube/client.js';
@@ -10,11 +10,11 @@ const kindsOf = (apiVersion: string): KindDescriptor[] =>
   KINDS.filter((kind) => versionOf(kind) === apiVersion);
 
 /** Compares the cluster's Drover CRDs with those of this release. Each API group has its own OpenAPI document. */
-export async function readDefinitionGaps(kube: Pick<KubeClient, 'raw'>): Promise<DefinitionGap[]> {
-  const openApi = createOpenApi(kube, (schemas, apiVersion) => definitionGaps(kindsOf(apiVersion), schemas));
+export async function readCrdGaps(kube: Pick<KubeClient, 'raw'>): Promise<CrdDifference[]> {
+  const openApi = createOpenApi(kube, (schemas, apiVersion) => diffCrds(kindsOf(apiVersion), schemas));
   const versions = [...new Set(KINDS.map(versionOf))];
   const read = await Promise.all(
-    versions.map(async (one) => (await openApi.of(one)) ?? definitionGaps(kindsOf(one), {})),
+    versions.map(async (one) => (await openApi.of(one)) ?? diffCrds(kindsOf(one), {})),
   );
   return read.flat();
 }

@@ -14,7 +14,7 @@ const SECRET_PREFIX = 'secret:';
  * @returns undefined if neither is set
  * @throws CliError if the value is malformed
  */
-export function keySourceOf(
+export function resolveKeySource(
   context: Pick<CommandContext, 'options' | 'environment'>,
   kube: () => Promise<KubeClient>,
 ): string | KeySource | undefined {
@@ -55,7 +55,7 @@ export async function clientDataConverter(
   context: Pick<CommandContext, 'options' | 'environment' | 'terminal'>,
   kube: () => Promise<KubeClient>,
 ): Promise<DataConverter> {
-  const keys = keySourceOf(context, kube);
+  const keys = resolveKeySource(context, kube);
   const { createDataConverter } = await import('../../../runtime/encryption/data-converter.js');
   try {
     return await createDataConverter({

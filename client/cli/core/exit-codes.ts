@@ -32,7 +32,7 @@ export const EXIT_CODE_HELP = `Exit codes:
   130  interrupted by Ctrl-C; a watched run continues`;
 
 /** Maps a run's terminal phase to an exit code. */
-export function exitCodeOf(phase: string | undefined): number {
+export function exitCodeForPhase(phase: string | undefined): number {
   switch (phase) {
     case 'Succeeded':
       return EXIT.ok;

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { KubeError } from '../../../kube/error.js';
 import { usageError } from './cli-error.js';
-import { EXIT, exitCodeOf } from './exit-codes.js';
-import { describeFailure } from './failure.js';
+import { EXIT, exitCodeForPhase } from './exit-codes.js';
+import { describeCliFailure } from './failure.js';
 
 const options = { program: 'drover', verbose: false };
 
 describe('failure descriptions', () => {
   it('keep the hints and exit code of the command', () => {
-    expect(describeFailure(usageError('no such kind', 'say plans'), options)).toEqual({
+    expect(describeCliFailure(usageError('no such kind', 'say plans'), options)).toEqual({
       message: 'no such kind',
       hints: ['say plans'],
       exitCode: EXIT.usage,
@@ -17,7 +17,7 @@ describe('failure descriptions', () => {
 
   it('suggest a fix when the API server is unreachable', () => {
     const error = new KubeError('cannot be reached', { code: 0, reason: 'Unreachable' });
-    const failure = describeFailure(error, options);
+    const failure = describeCliFailure(error, options);
     expect(failure.exitCode).toBe(EXIT.error);
     expect(failure.hints[0]).toContain('drover status');
   });
@@ -42,7 +42,7 @@ describe('failure descriptions', () => {
       'webhook policy.example.com; contact your cluster administrator',
     ],
   ])('explain a 403 caused by %s', (_, text, message, hint) => {
-    const failure = describeFailure(new KubeError(text, { code: 403, reason: 'Forbidden' }), options);
+    const failure = describeCliFailure(new KubeError(text, { code: 403, reason: 'Forbidden' }), options);
     expect(failure.message).toContain(message);
     if (hint === undefined) expect(failure.hints).toEqual([]);
     else expect(failure.hints[0]).toContain(hint);
@@ -54,7 +54,7 @@ describe('failure descriptions', () => {
       reason: 'Invalid',
       details: { causes: [{ field: 'spec.planRef', message: 'too long' }] },
     });
-    expect(describeFailure(error, options).hints).toEqual(['spec.planRef: too long']);
+    expect(describeCliFailure(error, options).hints).toEqual(['spec.planRef: too long']);
   });
 
   it('do not repeat the message in the hints', () => {
@@ -66,7 +66,7 @@ describe('failure descriptions', () => {
         details: { causes: [{ field: 'spec.planRef', message: 'is too long' }] },
       },
     );
-    expect(describeFailure(error, options)).toMatchObject({
+    expect(describeCliFailure(error, options)).toMatchObject({
       message: 'rejected: spec.planRef: is too long',
       hints: [],
     });
@@ -77,7 +77,7 @@ describe('failure descriptions', () => {
       'Internal error occurred: failed calling webhook "stamp.executions.dr.bkbcs.tencent.com": failed to call webhook: Post "https://127.0.0.1:20411/stamp?timeout=10s": dial tcp 127.0.0.1:20411: connect: connection refused',
       { code: 500, reason: 'InternalError' },
     );
-    const { message, hints } = describeFailure(error, options);
+    const { message, hints } = describeCliFailure(error, options);
     expect(message).toMatch(/^the bridge is not responding/);
     expect(hints[0]).toContain('"drover up" restarts processes that have exited');
     expect(hints.at(-1)).toMatch(/API server error: Post .*connection refused$/);
@@ -85,13 +85,13 @@ describe('failure descriptions', () => {
       code: 500,
       reason: 'InternalError',
     });
-    expect(describeFailure(other, options).message).toBe(other.message);
+    expect(describeCliFailure(other, options).message).toBe(other.message);
   });
 
   it('include a stack trace only in verbose mode', () => {
     const error = new Error('a bug');
-    expect(describeFailure(error, options).hints).toEqual([]);
-    expect(describeFailure(error, { ...options, verbose: true }).hints[0]).toContain('failure.test');
+    expect(describeCliFailure(error, options).hints).toEqual([]);
+    expect(describeCliFailure(error, { ...options, verbose: true }).hints[0]).toContain('failure.test');
   });
 });
 
@@ -102,6 +102,6 @@ describe('exit codes of runs', () => {
     ['Cancelled', 2],
     ['Canceled', 2],
   ])('%s is %i', (phase, code) => {
-    expect(exitCodeOf(phase)).toBe(code);
+    expect(exitCodeForPhase(phase)).toBe(code);
   });
 });

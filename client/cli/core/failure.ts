@@ -6,27 +6,30 @@ import { EXIT } from './exit-codes.js';
 import { shippedArgument } from './shipped-argument.js';
 
 /** An error, prepared for display. */
-export interface Failure {
+export interface CliFailure {
   message: string;
   hints: readonly string[];
   exitCode: number;
 }
 
 /** Converts any error thrown by a command into a message, hints and an exit code. */
-export function describeFailure(error: unknown, options: { program: string; verbose: boolean }): Failure {
+export function describeCliFailure(
+  error: unknown,
+  options: { program: string; verbose: boolean },
+): CliFailure {
   const { program, verbose } = options;
   const trace = verbose && error instanceof Error && error.stack !== undefined ? [error.stack] : [];
   if (error instanceof CliError) {
     return { message: error.message, hints: [...error.hints, ...trace], exitCode: error.exitCode };
   }
-  const silent = error instanceof KubeError ? whyNotCalled(error) : undefined;
-  if (silent !== undefined) {
+  const webhookFailure = error instanceof KubeError ? parseWebhookCallFailure(error) : undefined;
+  if (webhookFailure !== undefined) {
     return {
       message: 'the bridge is not responding, so objects cannot be created or updated; nothing was changed',
       hints: [
         `check it with "${program} status"; "${program} up" restarts processes that have exited`,
         'on your own cluster, run kubectl -n drover-system get pods; if the bridge is ready, the API server cannot reach it: allow traffic to the webhook port (9443) in firewalls and NetworkPolicies',
-        `API server error: ${silent}`,
+        `API server error: ${webhookFailure}`,
         ...trace,
       ],
       exitCode: EXIT.error,
@@ -34,21 +37,22 @@ export function describeFailure(error: unknown, options: { program: string; verb
   }
   if (error instanceof KubeError) {
     const hints = [...kubeHints(error, program), ...trace];
-    return { message: ownRefusal(error) ?? error.message, hints, exitCode: EXIT.error };
+    return { message: parseDroverDenial(error) ?? error.message, hints, exitCode: EXIT.error };
   }
   const message = errorMessage(error);
   return { message, hints: trace, exitCode: EXIT.error };
 }
 
-const isOurs = (webhook: string): boolean => webhook.endsWith(`.${GROUP}`) || webhook.endsWith('.drover.dev');
+const isDroverWebhook = (webhook: string): boolean =>
+  webhook.endsWith(`.${GROUP}`) || webhook.endsWith('.drover.dev');
 
 /** The API server's message when a webhook denies a request. */
 const DENIAL = /^admission webhook "([^"]*)" denied the request: (.*)$/s;
 
 /** Extracts the reason for a denial by Drover's admission webhook, without the API server's prefix. */
-function ownRefusal({ message }: KubeError): string | undefined {
+function parseDroverDenial({ message }: KubeError): string | undefined {
   const [, webhook = '', why = ''] = DENIAL.exec(message) ?? [];
-  return isOurs(webhook) ? `rejected: ${why}` : undefined;
+  return isDroverWebhook(webhook) ? `rejected: ${why}` : undefined;
 }
 
 /** The API server's message when it cannot call a webhook. */
@@ -58,14 +62,14 @@ const CALL_FAILED = /failed calling webhook "([^"]*)": (.*)$/s;
  * Extracts why the API server could not call Drover's admission webhook, which the bridge serves. Returns undefined for
  * other errors.
  */
-export function whyNotCalled({ message }: KubeError): string | undefined {
+export function parseWebhookCallFailure({ message }: KubeError): string | undefined {
   const [, webhook = '', why = ''] = CALL_FAILED.exec(message) ?? [];
-  return isOurs(webhook) ? why.replace(/^failed to call webhook: /, '') : undefined;
+  return isDroverWebhook(webhook) ? why.replace(/^failed to call webhook: /, '') : undefined;
 }
 
 /** An admission denial has the same status code (403) as an RBAC denial, but needs different hints. */
 function forbiddenHints(error: KubeError): string[] {
-  if (ownRefusal(error) !== undefined) return [];
+  if (parseDroverDenial(error) !== undefined) return [];
   const [, webhook] = DENIAL.exec(error.message) ?? [];
   if (webhook !== undefined || error.message.startsWith('ValidatingAdmissionPolicy'))
     return [

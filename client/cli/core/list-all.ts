@@ -1,6 +1,6 @@
 import type { KubeClient } from '../../../kube/client.js';
 
-const PAGE = 500;
+const PAGE_SIZE = 500;
 
 interface Type {
   apiVersion: string;
@@ -13,7 +13,7 @@ interface Type {
  *
  * @param options.namespace undefined means all namespaces
  */
-export async function collect<T extends object, Kept>(
+export async function collectListPages<T extends object, Kept>(
   kube: KubeClient,
   type: Type,
   { namespace, keep }: { namespace: string | undefined; keep: (page: (T & Type)[]) => Kept[] },
@@ -22,7 +22,7 @@ export async function collect<T extends object, Kept>(
   let next: string | undefined;
   do {
     const page = await kube.list<T>(type, {
-      limit: PAGE,
+      limit: PAGE_SIZE,
       ...(namespace !== undefined && { namespace }),
       ...(next !== undefined && { continue: next }),
     });
@@ -37,4 +37,4 @@ export const listAll = <T extends object>(
   kube: KubeClient,
   type: Type,
   namespace: string | undefined,
-): Promise<(T & Type)[]> => collect<T, T & Type>(kube, type, { namespace, keep: (page) => page });
+): Promise<(T & Type)[]> => collectListPages<T, T & Type>(kube, type, { namespace, keep: (page) => page });

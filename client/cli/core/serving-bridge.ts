@@ -4,13 +4,13 @@ import { API_VERSION, GROUP } from '../../../api/core/group.js';
 import { CLAIM_CONFIG_MAP } from '../../../kube/claim-words.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
-import { whyNotCalled } from './failure.js';
+import { parseWebhookCallFailure } from './failure.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 
 type Claim = KubeObject & { data?: Record<string, string> };
 
 /** A bridge renews its claim every 20 s, or after 30 s when it takes over from a crashed replica. */
-const CLAIM_LIVES_MS = 45_000;
+const CLAIM_TTL_MS = 45_000;
 const FIELD_MANAGER = 'drover-uninstall';
 const NAMESPACE = 'default';
 
@@ -25,19 +25,19 @@ export async function findServingBridge(
   kube: KubeClient,
   options: { claimLivesMs?: number; everyMs?: number; onWait?: (seconds: number) => void } = {},
 ): Promise<string | undefined> {
-  if ((await askWebhooks(kube)).kind === 'answered') return 'a bridge is serving the admission webhooks';
-  const { claimLivesMs = CLAIM_LIVES_MS, everyMs = 500, onWait } = options;
+  if ((await probeWebhooks(kube)).kind === 'answered') return 'a bridge is serving the admission webhooks';
+  const { claimLivesMs = CLAIM_TTL_MS, everyMs = 500, onWait } = options;
   const before = await findClaims(kube);
-  const ages = await Promise.all(before.map((claim) => ageOf(kube, claim)));
-  const leftMs = claimLivesMs - Math.min(Number.POSITIVE_INFINITY, ...ages);
-  if (leftMs <= 0) return undefined;
-  onWait?.(Math.ceil(leftMs / 1000));
-  const known = new Map(before.map((claim) => [claim.metadata.uid, wordsOf(claim)]));
-  const until = performance.now() + leftMs;
+  const ages = await Promise.all(before.map((claim) => measureClaimAge(kube, claim)));
+  const remainingMs = claimLivesMs - Math.min(Number.POSITIVE_INFINITY, ...ages);
+  if (remainingMs <= 0) return undefined;
+  onWait?.(Math.ceil(remainingMs / 1000));
+  const known = new Map(before.map((claim) => [claim.metadata.uid, claimContentOf(claim)]));
+  const until = performance.now() + remainingMs;
   while (performance.now() < until) {
     await sleep(everyMs);
     const renewed = (await findClaims(kube)).find(
-      (claim) => known.get(claim.metadata.uid) !== wordsOf(claim),
+      (claim) => known.get(claim.metadata.uid) !== claimContentOf(claim),
     );
     if (renewed !== undefined) {
       return `a bridge is renewing ConfigMap ${renewed.metadata.namespace}/${CLAIM_CONFIG_MAP}`;
@@ -50,10 +50,13 @@ export async function findServingBridge(
  * Whether the admission webhook responds. `unknown` means that no webhook was called or the caller lacks permission to
  * create.
  */
-export type WebhookAnswer = { kind: 'answered' } | { kind: 'unreachable'; why: string } | { kind: 'unknown' };
+export type WebhookProbeResult =
+  | { kind: 'answered' }
+  | { kind: 'unreachable'; why: string }
+  | { kind: 'unknown' };
 
 /** Probes the webhook with a dry-run create of a workflow that only the webhook rejects. Nothing is stored. */
-export async function askWebhooks(kube: KubeClient): Promise<WebhookAnswer> {
+export async function probeWebhooks(kube: KubeClient): Promise<WebhookProbeResult> {
   const workflow = {
     apiVersion: API_VERSION,
     kind: 'DRWorkflow',
@@ -65,7 +68,7 @@ export async function askWebhooks(kube: KubeClient): Promise<WebhookAnswer> {
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
     if (error.message.includes(`admission webhook "validate.${GROUP}" denied`)) return { kind: 'answered' };
-    const why = whyNotCalled(error);
+    const why = parseWebhookCallFailure(error);
     // A missing permission or CRD is inconclusive.
     return why === undefined ? { kind: 'unknown' } : { kind: 'unreachable', why };
   }
@@ -80,10 +83,10 @@ async function findClaims(kube: KubeClient): Promise<Claim[]> {
   return items;
 }
 
-const wordsOf = ({ data }: Claim): string => data?.['words'] ?? '';
+const claimContentOf = ({ data }: Claim): string => data?.['words'] ?? '';
 
 /** Returns the time since another field manager last wrote the claim, using only the API server's clock. */
-async function ageOf(kube: KubeClient, { metadata }: Claim): Promise<number> {
+async function measureClaimAge(kube: KubeClient, { metadata }: Claim): Promise<number> {
   const key: ObjectKey = {
     apiVersion: 'v1',
     kind: 'ConfigMap',

@@ -1,5 +1,5 @@
 import { shippedPath } from '../../../runtime/shipped-path.js';
-import { quoted } from './context.js';
+import { quoteShellWord } from './context.js';
 
 /** Returns the real path of a packaged file, shell-quoted for use in a suggested command. */
-export const shippedArgument = (file: string): string => quoted(shippedPath(file));
+export const shippedArgument = (file: string): string => quoteShellWord(shippedPath(file));

@@ -31,7 +31,7 @@ const DEFAULT_NAMESPACE = 'default';
  *
  * @param recorded the Temporal namespace recorded in an object's status
  */
-export function temporalTarget(
+export function resolveTemporalTarget(
   context: Pick<CommandContext, 'options' | 'environment'>,
   cluster: Cluster,
   recorded: string | undefined,
@@ -64,12 +64,12 @@ export function temporalTarget(
  * @param of.whose the object's description, for error messages
  * @throws CliError if the address is unknown or the server is unreachable.
  */
-export async function openTemporalOf(
+export async function openClusterTemporal(
   context: Pick<CommandContext, 'options' | 'environment' | 'terminal'>,
   cluster: Cluster,
   of: { recordedNamespace: string | undefined; whose: string },
 ): Promise<TemporalAccess> {
-  const target = temporalTarget(context, cluster, of.recordedNamespace);
+  const target = resolveTemporalTarget(context, cluster, of.recordedNamespace);
   if (target === undefined) {
     throw new CliError(`the Temporal address for ${of.whose} is unknown`, {
       hints: ['pass --temporal HOST:PORT, or set TEMPORAL_ADDRESS (and TEMPORAL_NAMESPACE)'],
@@ -79,8 +79,8 @@ export async function openTemporalOf(
   const [
     { Client, Connection },
     { readTemporalConfig },
-    { explainUnreachable },
-    { namespaceTrouble },
+    { explainTemporalUnreachable },
+    { explainNamespaceError },
     { createRuns },
   ] = await Promise.all([
     import('@temporalio/client'),
@@ -93,14 +93,14 @@ export async function openTemporalOf(
   const { address, namespace } = target;
   const standard = target.fromEnvironment ? readTemporalConfig().connectionOptions : {};
   const connection = Connection.lazy({ ...standard, address, connectTimeout: CONNECT_TIMEOUT_MS });
-  const within = <T>(work: () => Promise<T>): Promise<T> =>
+  const withDeadline = <T>(work: () => Promise<T>): Promise<T> =>
     connection.withDeadline(Date.now() + CONNECT_TIMEOUT_MS, work);
   try {
-    await within(() => connection.ensureConnected());
+    await withDeadline(() => connection.ensureConnected());
   } catch (error) {
     await connection.close();
     const why =
-      (await explainUnreachable({ address, connectionOptions: standard }, CONNECT_TIMEOUT_MS)) ??
+      (await explainTemporalUnreachable({ address, connectionOptions: standard }, CONNECT_TIMEOUT_MS)) ??
       errorMessage(error);
     throw new CliError(`cannot reach Temporal at ${address}: ${why}`, {
       hints: ['check the address and that the server is running ("drover status", "drover doctor")'],
@@ -108,12 +108,12 @@ export async function openTemporalOf(
     });
   }
   try {
-    await within(() => connection.workflowService.describeNamespace({ namespace }));
+    await withDeadline(() => connection.workflowService.describeNamespace({ namespace }));
   } catch (error) {
-    const trouble = namespaceTrouble(error, { address, namespace });
-    if (trouble !== undefined) {
+    const problem = explainNamespaceError(error, { address, namespace });
+    if (problem !== undefined) {
       await connection.close();
-      throw new CliError(trouble, { cause: error });
+      throw new CliError(problem, { cause: error });
     }
   }
   const client = new Client({ connection, namespace, dataConverter });

@@ -25,7 +25,7 @@ export interface Screen {
 }
 
 /** Creates the terminal for a process. Honors `NO_COLOR`, `FORCE_COLOR` and `TERM=dumb`. */
-export function processTerminal(
+export function createProcessTerminal(
   process: Pick<NodeJS.Process, 'stdout' | 'stderr' | 'stdin' | 'env'>,
   options: { color?: boolean } = {},
 ): Terminal {
@@ -36,7 +36,7 @@ export function processTerminal(
     if (env['FORCE_COLOR'] && env['FORCE_COLOR'] !== '0') return true;
     return stream.isTTY === true && !dumb;
   };
-  const unicode = speaksUnicode(env);
+  const unicode = supportsUnicode(env);
   return {
     out: (text) => void stdout.write(`${text}\n`),
     note: (text) => void stderr.write(`${text}\n`),
@@ -54,7 +54,7 @@ export function processTerminal(
   };
 }
 
-function speaksUnicode(env: NodeJS.ProcessEnv): boolean {
+function supportsUnicode(env: NodeJS.ProcessEnv): boolean {
   if (env['TERM'] === 'linux') return false;
   const locale = env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'];
   return locale === undefined || /utf-?8/i.test(locale);

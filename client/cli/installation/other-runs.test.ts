@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findOtherRuns } from './other-runs.js';
+import { findOtherClusterRuns } from './other-runs.js';
 
 it('finds runs of other clusters by ID, and skips its own runs and workflows that are not plan runs', async () => {
   const ids = [
@@ -14,7 +14,7 @@ it('finds runs of other clusters by ID, and skips its own runs and workflows tha
     await Promise.resolve();
     for (const workflowId of ids) yield { workflowId, memo: undefined };
   }
-  expect(await findOtherRuns({ listOpen }, 'c0ffee00-0000-4000-8000-000000000000')).toEqual([
+  expect(await findOtherClusterRuns({ listOpen }, 'c0ffee00-0000-4000-8000-000000000000')).toEqual([
     { cluster: 'aaaaaaaa', workflowIds: ['dr/aaaaaaaa/shop/one/33333333'] },
     {
       cluster: 'bbbbbbbb',

@@ -7,7 +7,7 @@ import type { Runs } from '../../runs/runs.js';
 import { WORKFLOW_TYPES } from '../../../workflows/plan/contract.js';
 
 /** The open runs of one other cluster. */
-export interface OtherRuns {
+export interface OtherClusterRuns {
   /** The first eight characters of the cluster's kube-system UID. */
   cluster: string;
   workflowIds: string[];
@@ -16,7 +16,10 @@ export interface OtherRuns {
 const ID = /^dr\/([^/]+)\/[^/]+\/[^/]+\/[0-9a-f]{8}$/;
 
 /** Lists the open runs of other clusters, grouped by cluster and sorted. */
-export async function findOtherRuns(runs: Pick<Runs, 'listOpen'>, ownUid: string): Promise<OtherRuns[]> {
+export async function findOtherClusterRuns(
+  runs: Pick<Runs, 'listOpen'>,
+  ownUid: string,
+): Promise<OtherClusterRuns[]> {
   const own = clusterId(ownUid);
   const found = new Map<string, string[]>();
   for await (const { workflowId } of runs.listOpen({
@@ -33,5 +36,5 @@ export async function findOtherRuns(runs: Pick<Runs, 'listOpen'>, ownUid: string
 }
 
 /** Formats the command that terminates the runs of a cluster that no longer exists. */
-export const endOtherRuns = (cluster: string, namespace: string): string =>
+export const formatTerminateRunsCommand = (cluster: string, namespace: string): string =>
   `temporal workflow terminate --namespace ${namespace} --query 'WorkflowId STARTS_WITH "dr/${cluster}/"' --reason "cluster ${cluster} is gone"`;

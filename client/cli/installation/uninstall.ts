@@ -24,7 +24,7 @@ export interface FoundExecution {
   uid: string;
   hasEnded: boolean;
   /** Whether it has a finalizer of Drover or of the previous controller. */
-  isHeld: boolean;
+  hasFinalizer: boolean;
 }
 
 /** The parts of an installation that exist in the cluster. */
@@ -33,7 +33,7 @@ export interface Installation {
   plans: number;
   workflows: number;
   /** The Deployments of the bridge and the worker. */
-  programs: readonly ObjectKey[];
+  deployments: readonly ObjectKey[];
   webhooks: readonly ObjectKey[];
   /** The CRDs to delete: those of the plan API group, and those of every other Drover group that has no objects. */
   kinds: readonly ObjectKey[];
@@ -45,8 +45,8 @@ export interface Installation {
 
 type Type = Pick<ObjectKey, 'apiVersion' | 'kind'>;
 
-const HELD_BY: readonly string[] = Object.values(FINALIZERS);
-const PROGRAM_LABEL = 'app.kubernetes.io/name=drover';
+const KNOWN_FINALIZERS: readonly string[] = Object.values(FINALIZERS);
+const COMPONENT_SELECTOR = 'app.kubernetes.io/name=drover';
 const WEBHOOKS = ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration'];
 
 /**
@@ -57,16 +57,16 @@ const WEBHOOKS = ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguratio
 export async function findInstallation(kube: KubeClient): Promise<Installation> {
   const others = OWN_KINDS.filter(({ group }) => group !== GROUP);
   const groupsInUse = await findGroupsInUse(kube, others);
-  const going = OWN_KINDS.filter(({ group }) => !groupsInUse.includes(group));
+  const removableKinds = OWN_KINDS.filter(({ group }) => !groupsInUse.includes(group));
   const [executions, plans, workflows, deployments, webhooks, kinds] = await Promise.all([
     findExecutions(kube),
-    count(kube, { apiVersion: API_VERSION, kind: 'DRPlan' }),
-    count(kube, { apiVersion: API_VERSION, kind: 'DRWorkflow' }),
-    kube.list({ apiVersion: 'apps/v1', kind: 'Deployment' }, { labelSelector: PROGRAM_LABEL }),
-    findWebhooks(kube),
-    present(
+    countObjects(kube, { apiVersion: API_VERSION, kind: 'DRPlan' }),
+    countObjects(kube, { apiVersion: API_VERSION, kind: 'DRWorkflow' }),
+    kube.list({ apiVersion: 'apps/v1', kind: 'Deployment' }, { labelSelector: COMPONENT_SELECTOR }),
+    findDroverWebhooks(kube),
+    filterExisting(
       kube,
-      going.map(({ plural, group }) => ({
+      removableKinds.map(({ plural, group }) => ({
         apiVersion: 'apiextensions.k8s.io/v1',
         kind: 'CustomResourceDefinition',
         name: `${plural}.${group}`,
@@ -79,26 +79,26 @@ export async function findInstallation(kube: KubeClient): Promise<Installation> 
     namespace,
     name,
   }));
-  return { executions, plans, workflows, programs, webhooks, kinds, groupsInUse };
+  return { executions, plans, workflows, deployments: programs, webhooks, kinds, groupsInUse };
 }
 
 async function findGroupsInUse(kube: KubeClient, kinds: readonly KindName[]): Promise<string[]> {
   const groups = new Set<string>();
   for (const { group, version, kind } of kinds)
-    if ((await count(kube, { apiVersion: `${group}/${version}`, kind })) > 0) groups.add(group);
+    if ((await countObjects(kube, { apiVersion: `${group}/${version}`, kind })) > 0) groups.add(group);
   return [...groups];
 }
 
 /** Returns the Drover webhook configurations that exist. */
-export const findWebhooks = (kube: KubeClient): Promise<ObjectKey[]> =>
-  present(
+export const findDroverWebhooks = (kube: KubeClient): Promise<ObjectKey[]> =>
+  filterExisting(
     kube,
     WEBHOOKS.map((kind) => ({ apiVersion: 'admissionregistration.k8s.io/v1', kind, name: 'drover' })),
   );
 
 async function findExecutions(kube: KubeClient): Promise<FoundExecution[]> {
   const found: FoundExecution[] = [];
-  for await (const { metadata, status } of objectsOf<DRPlanExecution>(kube, {
+  for await (const { metadata, status } of iterateObjects<DRPlanExecution>(kube, {
     apiVersion: API_VERSION,
     kind: 'DRPlanExecution',
   })) {
@@ -107,20 +107,20 @@ async function findExecutions(kube: KubeClient): Promise<FoundExecution[]> {
       name: metadata.name,
       uid: metadata.uid ?? '',
       hasEnded: isTerminalExecution(status?.phase),
-      isHeld: metadata.finalizers?.some((finalizer) => HELD_BY.includes(finalizer)) ?? false,
+      hasFinalizer: metadata.finalizers?.some((finalizer) => KNOWN_FINALIZERS.includes(finalizer)) ?? false,
     });
   }
   return found;
 }
 
-async function count(kube: KubeClient, type: Type): Promise<number> {
+async function countObjects(kube: KubeClient, type: Type): Promise<number> {
   let objects = 0;
-  for await (const _ of objectsOf(kube, type, true)) objects += 1;
+  for await (const _ of iterateObjects(kube, type, true)) objects += 1;
   return objects;
 }
 
 /** Yields all objects of a Drover kind, or none if its CRD is already deleted. */
-async function* objectsOf<T>(kube: KubeClient, type: Type, metadataOnly = false): AsyncGenerator<T> {
+async function* iterateObjects<T>(kube: KubeClient, type: Type, metadataOnly = false): AsyncGenerator<T> {
   try {
     for await (const page of listPages<T>(kube, type, { metadataOnly })) yield* page.items;
   } catch (error) {
@@ -131,7 +131,7 @@ async function* objectsOf<T>(kube: KubeClient, type: Type, metadataOnly = false)
 const isKindMissing = (error: unknown): boolean =>
   error instanceof KubeError && (error.reason === 'KindNotFound' || error.code === 404);
 
-async function present(kube: KubeClient, keys: readonly ObjectKey[]): Promise<ObjectKey[]> {
+async function filterExisting(kube: KubeClient, keys: readonly ObjectKey[]): Promise<ObjectKey[]> {
   const found = await Promise.all(keys.map((key) => kube.get(key)));
   return keys.filter((_, index) => found[index] !== undefined);
 }
@@ -143,27 +143,27 @@ async function present(kube: KubeClient, keys: readonly ObjectKey[]): Promise<Ob
  * @returns the executions that were still unfinished at the timeout
  * @throws KubeError if a cancellation is rejected, for example because no bridge serves the webhooks
  */
-export async function cancelRuns(
+export async function cancelAllExecutions(
   kube: KubeClient,
-  options: { timeoutMs: number; everyMs?: number; onWait: (left: number) => void },
+  options: { timeoutMs: number; everyMs?: number; onWait: (remaining: number) => void },
 ): Promise<FoundExecution[]> {
   const { timeoutMs, everyMs = 1000, onWait } = options;
   const until = performance.now() + timeoutMs;
-  const asked = new Set<string>();
+  const requested = new Set<string>();
   for (;;) {
     // List again on every poll, because users can start runs until the webhooks and CRDs are deleted.
     const live = (await findExecutions(kube)).filter(({ hasEnded }) => !hasEnded);
     if (live.length === 0 || performance.now() >= until) return live;
     for (const { namespace, name, uid } of live) {
-      if (asked.has(uid)) continue;
-      await ignoreGone(
+      if (requested.has(uid)) continue;
+      await ignoreNotFound(
         kube.patch(
           { apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name },
           { metadata: { annotations: { [ANNOTATIONS.cancel]: 'true' } } },
           { kind: 'merge', fieldManager: FIELD_MANAGER },
         ),
       );
-      asked.add(uid);
+      requested.add(uid);
     }
     onWait(live.length);
     await sleep(everyMs);
@@ -171,7 +171,7 @@ export async function cancelRuns(
 }
 
 /** Deletes objects and waits for them to disappear. Returns those that still exist at the timeout. */
-export async function removeAll(
+export async function deleteAllAndWait(
   kube: KubeClient,
   keys: readonly ObjectKey[],
   { timeoutMs, everyMs = 250 }: { timeoutMs: number; everyMs?: number },
@@ -181,27 +181,27 @@ export async function removeAll(
     await kube.delete(key, { propagationPolicy: key.kind === 'Deployment' ? 'Foreground' : 'Background' });
   const until = performance.now() + timeoutMs;
   for (;;) {
-    const left = await present(kube, keys);
-    if (left.length === 0 || performance.now() >= until) return left;
+    const remaining = await filterExisting(kube, keys);
+    if (remaining.length === 0 || performance.now() >= until) return remaining;
     await sleep(everyMs);
   }
 }
 
 /** Removes Drover's finalizers from executions so that they can be deleted without a bridge. */
-export async function releaseExecutions(kube: KubeClient): Promise<number> {
+export async function removeExecutionFinalizers(kube: KubeClient): Promise<number> {
   let released = 0;
-  for (const { namespace, name, isHeld } of await findExecutions(kube)) {
-    if (isHeld && (await release(kube, namespace, name))) released += 1;
+  for (const { namespace, name, hasFinalizer } of await findExecutions(kube)) {
+    if (hasFinalizer && (await removeFinalizers(kube, namespace, name))) released += 1;
   }
   return released;
 }
 
-async function release(kube: KubeClient, namespace: string, name: string): Promise<boolean> {
+async function removeFinalizers(kube: KubeClient, namespace: string, name: string): Promise<boolean> {
   const key = { apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name };
   for (;;) {
     const now = await kube.get<DRPlanExecution>(key);
     const held = now?.metadata.finalizers ?? [];
-    const finalizers = held.filter((finalizer) => !HELD_BY.includes(finalizer));
+    const finalizers = held.filter((finalizer) => !KNOWN_FINALIZERS.includes(finalizer));
     if (now === undefined || finalizers.length === held.length) return false;
     const { resourceVersion } = now.metadata;
     try {
@@ -226,14 +226,14 @@ export async function removeSnapshots(kube: KubeClient): Promise<number> {
   for await (const page of listPages<KubeObject>(kube, type, selection)) {
     for (const { metadata } of page.items) {
       const { name, namespace = '', uid = '' } = metadata;
-      await ignoreGone(kube.delete({ ...type, namespace, name }, { uid }));
+      await ignoreNotFound(kube.delete({ ...type, namespace, name }, { uid }));
       removed += 1;
     }
   }
   return removed;
 }
 
-async function ignoreGone(work: Promise<unknown>): Promise<void> {
+async function ignoreNotFound(work: Promise<unknown>): Promise<void> {
   try {
     await work;
   } catch (error) {

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { STAGES, VALIDATION_REASONS } from '../../../api/migration/stages.js';
-import { explain } from './explain.js';
+import { MIGRATION_STAGES, VALIDATION_REASONS } from '../../../api/migration/stages.js';
+import { explainMigration } from './explain.js';
 
 it('gives distinct advice for every stage and every reason [M7.2]', () => {
   const pairs = [
-    ...Object.values(STAGES).map(({ type }) => ({
+    ...Object.values(MIGRATION_STAGES).map(({ type }) => ({
       type,
       reason: type === 'MigrationStarted' ? 'Waiting' : 'Timeout',
     })),
@@ -27,7 +27,7 @@ it('gives distinct advice for every stage and every reason [M7.2]', () => {
     message: '',
     lastTransitionTime: '',
   }));
-  const advice = explain({
+  const advice = explainMigration({
     metadata: { name: 'move' },
     spec: { from: 'a', to: 'b' },
     status: { conditions },

@@ -1,16 +1,16 @@
 /** Troubleshooting advice for each condition reason in M1.4. */
 import type { Migration } from '../../../api/migration/schema.js';
-import { isEndPhase, STAGES } from '../../../api/migration/stages.js';
+import { isMigrationEndPhase, MIGRATION_STAGES } from '../../../api/migration/stages.js';
 
 /** One problem and the next step to take. */
-export interface Explanation {
+export interface MigrationExplanation {
   condition: string;
   reason: string;
   message: string;
   next: string;
 }
 
-const ANEW = 'Then create a new migration.';
+const CREATE_NEW = 'Then create a new migration.';
 const UNCHANGED = 'Nothing was changed.';
 
 /**
@@ -23,15 +23,15 @@ const ADVICE: Record<string, string> = {
     'No action is needed yet: the stage continues until its deadline. To watch it: drover migration watch NAME',
   Cancelled:
     'The migration was canceled or deleted. Clusters that reached the target stay there; create a new migration for the others.',
-  ResourceInvalid: `${UNCHANGED} Fix the problem described in the message. ${ANEW}`,
-  HubClusterInvalid: `${UNCHANGED} Fix the hub or its agent as described in the message; "drover migration agents" lists the hubs. ${ANEW}`,
-  ClusterNotFound: `${UNCHANGED} Compare the cluster names, or the Placement's decisions, with the ManagedClusters on the source. ${ANEW}`,
-  ClusterConflict: `${UNCHANGED} Exclude the cluster, or delete the object from the target if it is a leftover. ${ANEW}`,
-  ClusterValidateFailed: `${UNCHANGED} "drover migration clusters NAME" shows the reason for each cluster; fix or exclude those clusters. ${ANEW}`,
-  ResourceValidated: `${UNCHANGED} Check that both agents are running and can reach their hubs and Temporal. ${ANEW}`,
-  ResourceInitialized: `No cluster has left the source. Check the target's managed-serviceaccount add-on and the agents' permissions. ${ANEW}`,
-  ResourceDeployed: `No cluster has left the source. Check the target's agent and any requests that its API server rejects. ${ANEW}`,
-  ClusterRegistered: `Clusters that reached the target stay there. Check that the others can reach the target's URL, and read their klusterlet logs. ${ANEW}`,
+  ResourceInvalid: `${UNCHANGED} Fix the problem described in the message. ${CREATE_NEW}`,
+  HubClusterInvalid: `${UNCHANGED} Fix the hub or its agent as described in the message; "drover migration agents" lists the hubs. ${CREATE_NEW}`,
+  ClusterNotFound: `${UNCHANGED} Compare the cluster names, or the Placement's decisions, with the ManagedClusters on the source. ${CREATE_NEW}`,
+  ClusterConflict: `${UNCHANGED} Exclude the cluster, or delete the object from the target if it is a leftover. ${CREATE_NEW}`,
+  ClusterValidateFailed: `${UNCHANGED} "drover migration clusters NAME" shows the reason for each cluster; fix or exclude those clusters. ${CREATE_NEW}`,
+  ResourceValidated: `${UNCHANGED} Check that both agents are running and can reach their hubs and Temporal. ${CREATE_NEW}`,
+  ResourceInitialized: `No cluster has left the source. Check the target's managed-serviceaccount add-on and the agents' permissions. ${CREATE_NEW}`,
+  ResourceDeployed: `No cluster has left the source. Check the target's agent and any requests that its API server rejects. ${CREATE_NEW}`,
+  ClusterRegistered: `Clusters that reached the target stay there. Check that the others can reach the target's URL, and read their klusterlet logs. ${CREATE_NEW}`,
   ResourceRolledBack:
     'Some clusters may not be connected to any hub. Restore the hubs, agents and klusterlets, then run: drover migration rollback NAME',
   ResourceCleaned:
@@ -49,10 +49,10 @@ const ADVICE: Record<string, string> = {
 };
 
 /** Explains each stage condition that is False, and Progressing if the migration has not ended. */
-export function explain({ metadata, status }: Migration): Explanation[] {
-  const hasEnded = isEndPhase(status?.phase);
+export function explainMigration({ metadata, status }: Migration): MigrationExplanation[] {
+  const hasEnded = isMigrationEndPhase(status?.phase);
   const types: string[] = [
-    ...Object.values(STAGES).map(({ type }) => type),
+    ...Object.values(MIGRATION_STAGES).map(({ type }) => type),
     ...(hasEnded ? [] : ['Progressing']),
   ];
   return (status?.conditions ?? [])
@@ -63,8 +63,8 @@ export function explain({ metadata, status }: Migration): Explanation[] {
         !(hasEnded && condition.reason === 'Waiting'),
     )
     .map(({ type, reason, message }) => {
-      const isCutShort = /^(RunTerminated|RunLost|AbandonedByPreviousController)/.test(message);
-      const advice = isCutShort
+      const wasInterrupted = /^(RunTerminated|RunLost|AbandonedByPreviousController)/.test(message);
+      const advice = wasInterrupted
         ? 'Nothing was rolled back automatically. Follow the instructions in the message.'
         : (ADVICE[`${type} ${reason}`] ?? ADVICE[reason] ?? ADVICE[type] ?? '');
       return { condition: type, reason, message, next: advice.replaceAll('NAME', metadata.name) };

@@ -12,7 +12,7 @@ export interface MigrationFlags {
 }
 
 /** Options that describe a migration. */
-export interface SpecFlags extends MigrationFlags {
+export interface MigrationSpecFlags extends MigrationFlags {
   from: string;
   to: string;
   name?: string;
@@ -25,9 +25,9 @@ export interface SpecFlags extends MigrationFlags {
  *
  * @throws CliError if the admission webhook would reject the spec
  */
-export function specOf(
+export function buildMigrationSpec(
   clusters: string[],
-  { from, to, placement, stageTimeout }: SpecFlags,
+  { from, to, placement, stageTimeout }: MigrationSpecFlags,
 ): { spec: MigrationSpec; warnings: string[] } {
   const hasClusters = clusters.length > 0;
   if (hasClusters === (placement !== undefined))

@@ -1,12 +1,15 @@
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import { GLOBAL_HUB_NAMESPACE, MIGRATION } from '../../../api/migration/names.js';
-import { areResultsDamaged, readResults } from '../../../api/migration/results.js';
+import { areResultsDamaged, parseClusterResults } from '../../../api/migration/results.js';
 import type { Migration } from '../../../api/migration/schema.js';
 import type { ClusterResults } from '../../../api/migration/stages.js';
 import { clusterId } from '../../../api/core/cluster-id.js';
 import { readClusterUid } from '../../../kube/cluster-id.js';
 import { isKindMissing } from '../../../components/migration/shared/step-errors.js';
-import { readVoucherKeys, type VoucherKeys } from '../../../components/migration/shared/voucher-keys.js';
+import {
+  readMigrationTokenKeys,
+  type MigrationTokenKeys,
+} from '../../../components/migration/shared/voucher-keys.js';
 import { systemNamespace } from '../../../local/system-namespace.js';
 import { CliError } from '../core/cli-error.js';
 import type { Cluster } from '../core/cluster.js';
@@ -14,17 +17,17 @@ import type { CommandContext } from '../core/context.js';
 import { shippedArgument } from '../core/shipped-argument.js';
 
 /** A connection to the global hub, scoped to the migration namespace. */
-export interface GlobalHub extends Cluster {
+export interface GlobalHubConnection extends Cluster {
   /** @throws CliError if no migration has this name */
   read(name: string): Promise<Migration>;
   /** Warns if the result ConfigMap is damaged, or throws a CliError if `mustBeComplete` is set. */
-  results(name: string, options?: { mustBeWhole?: boolean }): Promise<ClusterResults>;
+  results(name: string, options?: { mustBeComplete?: boolean }): Promise<ClusterResults>;
   /** Requires administrator permissions, because it reads a Secret in the namespace that Drover is installed in. */
-  identity(): Promise<VoucherKeys & { id: string }>;
+  identity(): Promise<MigrationTokenKeys & { id: string }>;
 }
 
 /** @throws CliError if the migration CRD is not installed */
-export async function openGlobalHub(context: CommandContext): Promise<GlobalHub> {
+export async function openGlobalHub(context: CommandContext): Promise<GlobalHubConnection> {
   const cluster = await context.openCluster();
   const { kube } = cluster;
   const namespace = context.options.namespace ?? GLOBAL_HUB_NAMESPACE;
@@ -32,7 +35,7 @@ export async function openGlobalHub(context: CommandContext): Promise<GlobalHub>
     if (!isKindMissing(error)) throw error;
     throw new CliError(`the ${MIGRATION.kind} CRD is not installed in this cluster`, {
       hints: [
-        `to try migrations: ${context.say('up --hubs hub-a,hub-b')}`,
+        `to try migrations: ${context.formatCommand('up --hubs hub-a,hub-b')}`,
         `to install it: kubectl apply -f ${shippedArgument('deploy/crds/migration')}, and see "Hub migration" in the Drover manual`,
       ],
     });
@@ -44,11 +47,11 @@ export async function openGlobalHub(context: CommandContext): Promise<GlobalHub>
       const migration = await kube.get<Migration>({ ...MIGRATION, namespace, name });
       if (migration === undefined)
         throw new CliError(`migration "${name}" not found in namespace ${namespace}`, {
-          hints: [context.say('migration get')],
+          hints: [context.formatCommand('migration get')],
         });
       return migration;
     },
-    async results(name, { mustBeWhole = false } = {}) {
+    async results(name, { mustBeComplete = false } = {}) {
       const map = await kube.get<{ data?: Record<string, string> }>({
         ...HUB_KINDS.configMap,
         namespace,
@@ -56,17 +59,19 @@ export async function openGlobalHub(context: CommandContext): Promise<GlobalHub>
       });
       if (map !== undefined && areResultsDamaged(map.data)) {
         const message = `the "clusters" entry of ConfigMap ${namespace}/${name} is damaged, so some results are missing`;
-        if (mustBeWhole)
+        if (mustBeComplete)
           throw new CliError(message, {
-            hints: [`to see the remaining information: ${context.say(`migration describe ${name}`)}`],
+            hints: [
+              `to see the remaining information: ${context.formatCommand(`migration describe ${name}`)}`,
+            ],
           });
         context.terminal.note(message);
       }
-      return readResults(map?.data);
+      return parseClusterResults(map?.data);
     },
     identity: async () => ({
       id: clusterId(await readClusterUid(kube)),
-      ...(await readVoucherKeys(kube, {
+      ...(await readMigrationTokenKeys(kube, {
         namespace: context.environment.env['DROVER_NAMESPACE'] ?? systemNamespace,
       })),
     }),

@@ -1,61 +1,64 @@
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { printable } from '../../../api/core/text.js';
 import { MIGRATION_ANNOTATIONS } from '../../../api/migration/names.js';
-import { conditionOf } from '../../../api/migration/run-record.js';
+import { findMigrationCondition } from '../../../api/migration/run-record.js';
 import type { Migration } from '../../../api/migration/schema.js';
 import {
-  firstFive,
-  isEndPhase,
-  namesWhere,
-  RESULTS,
-  STAGES,
+  formatFirstFive,
+  isMigrationEndPhase,
+  clusterNamesWhere,
+  CLUSTER_OUTCOMES,
+  MIGRATION_STAGES,
   type ClusterResults,
-  type Result,
+  type ClusterOutcome,
 } from '../../../api/migration/stages.js';
 import { fieldLines, type Field } from '../core/render/fields.js';
 import type { Style } from '../core/render/style.js';
-import { table } from '../core/render/table.js';
+import { renderTextTable } from '../core/render/table.js';
 import { age } from '../core/render/time.js';
-import { explain } from './explain.js';
+import { explainMigration } from './explain.js';
 
 /** Renders a table of untrusted text, made safe for the terminal. */
 export const safeTable = (
   header: readonly string[],
   rows: readonly (readonly (string | undefined)[])[],
 ): string[] =>
-  table(
+  renderTextTable(
     header,
     rows.map((row) => row.map((cell = '') => printable(cell))),
   );
 
 /** Lists the stages that have started, plus anything that is blocking the run. */
-export function stagesOf(
+export function summarizeMigrationStages(
   migration: Migration,
 ): { stage: string; state: string; time: string; message: string }[] {
-  const hasEnded = isEndPhase(migration.status?.phase);
-  return Object.entries({ ...STAGES, Held: { type: 'Progressing' } }).flatMap(([stage, { type }]) => {
-    const condition = conditionOf(migration, type);
-    if (condition === undefined || (stage === 'Held' && (hasEnded || condition.status === 'True'))) return [];
-    const { status, reason, message, lastTransitionTime, lastUpdateTime = lastTransitionTime } = condition;
-    return [
-      {
-        stage,
-        state: status === 'True' ? 'Done' : reason,
-        time: reason === 'Waiting' ? lastTransitionTime : lastUpdateTime,
-        message,
-      },
-    ];
-  });
+  const hasEnded = isMigrationEndPhase(migration.status?.phase);
+  return Object.entries({ ...MIGRATION_STAGES, Held: { type: 'Progressing' } }).flatMap(
+    ([stage, { type }]) => {
+      const condition = findMigrationCondition(migration, type);
+      if (condition === undefined || (stage === 'Held' && (hasEnded || condition.status === 'True')))
+        return [];
+      const { status, reason, message, lastTransitionTime, lastUpdateTime = lastTransitionTime } = condition;
+      return [
+        {
+          stage,
+          state: status === 'True' ? 'Done' : reason,
+          time: reason === 'Waiting' ? lastTransitionTime : lastUpdateTime,
+          message,
+        },
+      ];
+    },
+  );
 }
 
 /** Groups clusters by result. */
-export const resultFields = (results: ClusterResults): Field[] =>
-  RESULTS.map((result) => [
+export const clusterResultFields = (results: ClusterResults): Field[] =>
+  CLUSTER_OUTCOMES.map((result) => [
     result,
-    printable(firstFive(namesWhere(results, (one) => one.result === result))),
+    printable(formatFirstFive(clusterNamesWhere(results, (one) => one.result === result))),
   ]);
 
-export function describeLines(
+export function renderMigrationDetails(
   migration: Migration,
   results: ClusterResults,
   { style, now }: { style: Style; now: number },
@@ -67,7 +70,7 @@ export function describeLines(
     ['Phase', status?.phase ?? 'Pending'],
     ['Requested by', metadata.annotations?.[ANNOTATIONS.requestedBy]],
     ['Workflow', metadata.annotations?.[MIGRATION_ANNOTATIONS.workflowId]],
-    ...resultFields(results),
+    ...clusterResultFields(results),
   ];
   return [
     ...fieldLines(
@@ -77,7 +80,7 @@ export function describeLines(
     '',
     ...safeTable(
       ['STAGE', 'STATE', 'SINCE', 'MESSAGE'],
-      stagesOf(migration).map(({ stage, state, time, message }) => [
+      summarizeMigrationStages(migration).map(({ stage, state, time, message }) => [
         stage,
         state,
         `${time.slice(11, 19)} (${age(time, now)})`,
@@ -87,7 +90,7 @@ export function describeLines(
   ];
 }
 
-export const clusterLines = (results: ClusterResults): string[] =>
+export const renderClusterResults = (results: ClusterResults): string[] =>
   safeTable(
     ['CLUSTER', 'RESULT', 'STAGE', 'REASON', 'MESSAGE'],
     Object.entries(results).map(([name, { result, stage, reason, message }]) => [
@@ -99,8 +102,8 @@ export const clusterLines = (results: ClusterResults): string[] =>
     ]),
   );
 
-function whereaboutLines(results: ClusterResults): string[] {
-  const words: Record<Result, string> = {
+function renderClusterLocations(results: ClusterResults): string[] {
+  const labels: Record<ClusterOutcome, string> = {
     Pending: 'In progress',
     Migrated: 'Moved to the target',
     CleanupPending: 'On the target, cleanup pending',
@@ -109,26 +112,26 @@ function whereaboutLines(results: ClusterResults): string[] {
     Deleted: 'Deleted on both hubs',
     Untouched: 'Not changed',
   };
-  return RESULTS.flatMap((result) => {
-    const names = namesWhere(results, (one) => one.result === result);
-    return names.length === 0 ? [] : [printable(`  ${words[result]}: ${firstFive(names)}`)];
+  return CLUSTER_OUTCOMES.flatMap((result) => {
+    const names = clusterNamesWhere(results, (one) => one.result === result);
+    return names.length === 0 ? [] : [printable(`  ${labels[result]}: ${formatFirstFive(names)}`)];
   });
 }
 
 /** Renders what happened, where the clusters are, and what to do next. */
-export function explainLines(migration: Migration, results: ClusterResults): string[] {
+export function renderMigrationExplanation(migration: Migration, results: ClusterResults): string[] {
   if (migration.status === undefined)
     return [
       "No bridge has picked up this migration. Check the bridge's --systems and --migration-namespaces, and the migration's Events.",
     ];
-  const lines = explain(migration).flatMap(({ condition, reason, message, next }) => [
+  const lines = explainMigration(migration).flatMap(({ condition, reason, message, next }) => [
     '',
     printable(`${condition}, ${reason}: ${message}`),
     `  ${next}`,
   ]);
   return [
     `The migration is ${migration.status.phase}.`,
-    ...whereaboutLines(results),
+    ...renderClusterLocations(results),
     ...(lines.length > 0 ? lines : ['No action is needed.']),
   ];
 }

@@ -5,7 +5,7 @@ import { KubeError } from '../../../kube/error.js';
  * Returns a warning if a plan's ServiceAccount does not exist. Every action would be denied, and the bridge cannot warn
  * in advance because it has no permission to read ServiceAccounts.
  */
-export async function missingAccount(
+export async function checkServiceAccountExists(
   kube: KubeClient,
   { namespace, name }: { namespace: string; name: string },
 ): Promise<string | undefined> {

@@ -1,5 +1,5 @@
 import { usageError } from '../core/cli-error.js';
-import { kindOf, wordOf } from './resources.js';
+import { parsePlanKind, getSingularKindName } from './resources.js';
 import type { Kind } from './resources.js';
 
 /**
@@ -7,12 +7,12 @@ import type { Kind } from './resources.js';
  *
  * @throws CliError if the kind is not one of the expected kinds
  */
-export function nameOf(text: string, kinds: readonly Kind[]): { kind?: Kind; name: string } {
+export function parseNameArgument(text: string, kinds: readonly Kind[]): { kind?: Kind; name: string } {
   const slash = text.indexOf('/');
   if (slash === -1) return { name: text };
-  const kind = kindOf(text.slice(0, slash));
+  const kind = parsePlanKind(text.slice(0, slash));
   if (kind === undefined || !kinds.includes(kind)) {
-    const words = kinds.map(wordOf);
+    const words = kinds.map(getSingularKindName);
     throw usageError(
       `"${text}" does not name ${words.map((word) => `a ${word}`.replace('a e', 'an e')).join(' or ')}`,
       `specify a name, or ${words.map((word) => `${word}/NAME`).join(' or ')}; use -n for the namespace`,
@@ -21,4 +21,5 @@ export function nameOf(text: string, kinds: readonly Kind[]): { kind?: Kind; nam
   return { kind, name: text.slice(slash + 1) };
 }
 
-export const executionArgument = (text: string): string => nameOf(text, ['DRPlanExecution']).name;
+export const parseExecutionArgument = (text: string): string =>
+  parseNameArgument(text, ['DRPlanExecution']).name;

@@ -40,7 +40,7 @@ export interface PreflightReport {
 export async function preflightPlan(cluster: Cluster, request: PreflightRequest): Promise<PreflightReport> {
   const { plan } = request;
   const namespace = plan.metadata.namespace ?? cluster.namespace;
-  const { kube, identity } = await accountOf(cluster, namespace, request);
+  const { kube, identity } = await impersonatePlanAccount(cluster, namespace, request);
   const found = new Map(
     (request.workflows ?? []).map((workflow) => [
       `${workflow.metadata.namespace}/${workflow.metadata.name}`,
@@ -48,10 +48,12 @@ export async function preflightPlan(cluster: Cluster, request: PreflightRequest)
     ]),
   );
   for (const { workflowRef } of plan.spec.stages.flatMap((stage) => stage.workflows)) {
-    const home = workflowRef.namespace || namespace;
-    const id = `${home}/${workflowRef.name}`;
+    const workflowNamespace = workflowRef.namespace || namespace;
+    const id = `${workflowNamespace}/${workflowRef.name}`;
     if (found.has(id)) continue;
-    const workflow = await cluster.kube.get<DRWorkflow>(keyFor('DRWorkflow', home, workflowRef.name));
+    const workflow = await cluster.kube.get<DRWorkflow>(
+      keyFor('DRWorkflow', workflowNamespace, workflowRef.name),
+    );
     if (workflow !== undefined) found.set(id, workflow);
   }
   const execution: DRPlanExecution = {
@@ -66,7 +68,7 @@ export async function preflightPlan(cluster: Cluster, request: PreflightRequest)
   const { snapshot, missing } = takeSnapshot({
     plan,
     execution,
-    lookup: (home, name) => found.get(`${home}/${name}`),
+    lookup: (workflowNamespace, name) => found.get(`${workflowNamespace}/${name}`),
   });
   if (missing.length > 0) {
     throw new CliError(
@@ -78,19 +80,19 @@ export async function preflightPlan(cluster: Cluster, request: PreflightRequest)
     );
   }
   // Loaded on demand: the action code is slow to load, and few commands need it.
-  const { preflight, createPolicies } = await import('../../../activities/plan/preflight/preflight.js');
+  const { preflight, createPolicyCache } = await import('../../../activities/plan/preflight/preflight.js');
   const actions = await preflight({
     snapshot,
     namespace,
     kube,
     identity,
-    policy: await createPolicies(cluster.kube).of(namespace),
-    ...(await reachOf(cluster, request.temporal)),
+    policy: await createPolicyCache(cluster.kube).forNamespace(namespace),
+    ...(await resolveEgressPolicy(cluster, request.temporal)),
     signal: new AbortController().signal,
   });
   const count = (level: string): number =>
     actions.flatMap(({ findings }) => findings).filter((finding) => finding.level === level).length;
-  const hide = redactorOf(
+  const redact = createRedactor(
     actions.flatMap(({ writes }) => writes.map(({ object }) => object)),
     [...(plan.spec.globalParams ?? []), ...request.params],
   );
@@ -98,7 +100,7 @@ export async function preflightPlan(cluster: Cluster, request: PreflightRequest)
     identity,
     actions: actions.map((action) => ({
       ...action,
-      writes: action.writes.map(({ operation, object }) => ({ operation, object: hide(object) })),
+      writes: action.writes.map(({ operation, object }) => ({ operation, object: redact(object) })),
     })),
     problems: count('problem'),
     warnings: count('warning'),
@@ -107,16 +109,17 @@ export async function preflightPlan(cluster: Cluster, request: PreflightRequest)
 }
 
 /** Reconstructs the workers' egress policy. Their host lists are known only if `up` started them. */
-async function reachOf(
+async function resolveEgressPolicy(
   { kube, embedded }: Cluster,
   temporal: string | undefined,
 ): Promise<{ egress: EgressPolicy; listsUnknown: boolean }> {
-  const [{ ownPlaces, readPlace }, { createEgressPolicy }, { offLimits }] = await Promise.all([
-    import('../../../activities/plan/preflight/preflight.js'),
-    import('../../../activities/core/egress.js'),
-    import('../../../local/index.js'),
-  ]);
-  const own = embedded && (await offLimits(embedded.paths.root));
+  const [{ listOwnEndpoints, parseEndpoint }, { createEgressPolicy }, { readBlockedEndpoints }] =
+    await Promise.all([
+      import('../../../activities/plan/preflight/preflight.js'),
+      import('../../../activities/core/egress.js'),
+      import('../../../local/index.js'),
+    ]);
+  const own = embedded && (await readBlockedEndpoints(embedded.paths.root));
   const frontend = own?.temporal ?? temporal;
   return {
     egress: createEgressPolicy({
@@ -125,11 +128,11 @@ async function reachOf(
       never:
         frontend === undefined
           ? []
-          : ownPlaces({
+          : listOwnEndpoints({
               temporal: frontend,
-              temporalUi: own?.temporalUi === undefined ? undefined : readPlace(own.temporalUi),
+              temporalUi: own?.temporalUi === undefined ? undefined : parseEndpoint(own.temporalUi),
               workerPorts: own?.workerPorts ?? [],
-              never: (own?.never ?? []).flatMap((place) => readPlace(place) ?? []),
+              never: (own?.never ?? []).flatMap((place) => parseEndpoint(place) ?? []),
             }),
     }),
     // With the user's own cluster, the worker takes its lists from the environment in which `up` ran.
@@ -137,7 +140,7 @@ async function reachOf(
   };
 }
 
-async function accountOf(
+async function impersonatePlanAccount(
   cluster: Cluster,
   namespace: string,
   { plan, serviceAccount }: PreflightRequest,
@@ -152,14 +155,14 @@ async function accountOf(
   }
   const identity = `system:serviceaccount:${namespace}:${name}`;
   if (name.trim() === '') throw new CliError('the ServiceAccount name is empty');
-  const there = await cluster.kube
+  const account = await cluster.kube
     .get({ apiVersion: 'v1', kind: 'ServiceAccount', namespace, name })
     .catch((error: unknown) => {
       // A user who cannot read the ServiceAccount may still be allowed to impersonate it.
       if (error instanceof KubeError && error.code === 403) return 'unknown' as const;
       throw error;
     });
-  if (there === undefined) {
+  if (account === undefined) {
     throw new CliError(
       `ServiceAccount "${name}", which the plan specifies, does not exist in namespace ${namespace}`,
       {
@@ -196,11 +199,11 @@ async function accountOf(
  * Creates a function that redacts Secret data, and the values of parameters with secret-like names, wherever they
  * appear.
  */
-function redactorOf(
+function createRedactor(
   objects: readonly KubeObject[],
   params: readonly Parameter[],
 ): (object: KubeObject) => KubeObject {
-  const SHORTEST = 4;
+  const MIN_SECRET_LENGTH = 4;
   const secrets = new Set(
     params
       .filter(({ name }) => SECRET_NAME.test(name))
@@ -213,21 +216,23 @@ function redactorOf(
       if (isObject(values)) for (const value of Object.values(values)) secrets.add(String(value));
     }
   }
-  const long = [...secrets].filter((text) => text.length >= SHORTEST).sort((a, b) => b.length - a.length);
-  const hide = (value: unknown, inSecret: boolean): unknown => {
+  const long = [...secrets]
+    .filter((text) => text.length >= MIN_SECRET_LENGTH)
+    .sort((a, b) => b.length - a.length);
+  const redact = (value: unknown, inSecret: boolean): unknown => {
     if (typeof value === 'string') {
       if (inSecret) return '(redacted)';
       return long.reduce((text, secret) => text.replaceAll(secret, '(redacted)'), value);
     }
-    if (Array.isArray(value)) return value.map((item) => hide(item, inSecret));
+    if (Array.isArray(value)) return value.map((item) => redact(item, inSecret));
     if (!isObject(value)) return value;
-    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, hide(item, inSecret)]));
+    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, redact(item, inSecret)]));
   };
   return (object) =>
     Object.fromEntries(
       Object.entries(object).map(([field, value]) => [
         field,
-        hide(value, object.kind === 'Secret' && (field === 'data' || field === 'stringData')),
+        redact(value, object.kind === 'Secret' && (field === 'data' || field === 'stringData')),
       ]),
     ) as unknown as KubeObject;
 }

@@ -1,13 +1,13 @@
 import { API_VERSION } from '../../../api/core/group.js';
-import { isCalled } from '../../../api/core/kind-descriptor.js';
+import { matchesKindName } from '../../../api/core/kind-descriptor.js';
 import { DR_KIND_NAMES, type DrKind } from '../../../api/plan/kind-names.js';
 import type { DRPolicy } from '../../../api/plan/schema/policy.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { ObjectKey } from '../../../kube/object.js';
 import { CliError } from '../core/cli-error.js';
-import { collect } from '../core/list-all.js';
-import { nearNames } from '../../../api/core/near.js';
+import { collectListPages } from '../core/list-all.js';
+import { findSimilarNames } from '../../../api/core/near.js';
 
 /** Maps a kind name to its object type. */
 export interface ObjectOf {
@@ -22,17 +22,17 @@ export type Kind = DrKind;
 export const KINDS: readonly Kind[] = Object.values(DR_KIND_NAMES).map(({ kind }) => kind);
 
 /** Reports whether the CLI has dedicated commands for a kind. */
-export const isOwnKind = (kind: string): kind is Kind => (KINDS as readonly string[]).includes(kind);
+export const isPlanKind = (kind: string): kind is Kind => (KINDS as readonly string[]).includes(kind);
 
 /** The singular name of a kind on the command line. */
-export const wordOf = (kind: Kind): string => DR_KIND_NAMES[kind].word;
-export const wordsOf = (kind: Kind): string => DR_KIND_NAMES[kind].words;
+export const getSingularKindName = (kind: Kind): string => DR_KIND_NAMES[kind].word;
+export const getPluralKindName = (kind: Kind): string => DR_KIND_NAMES[kind].words;
 
 /** Resolves a kind name or alias from the command line. */
-export function kindOf(word: string): Kind | undefined {
+export function parsePlanKind(word: string): Kind | undefined {
   // An extra alias for the most frequently typed kind.
   if (word.toLowerCase() === 'exec') return 'DRPlanExecution';
-  return Object.values(DR_KIND_NAMES).find((kind) => isCalled(kind, word))?.kind;
+  return Object.values(DR_KIND_NAMES).find((kind) => matchesKindName(kind, word))?.kind;
 }
 
 export const isNamespaced = (kind: Kind): boolean => DR_KIND_NAMES[kind].scope === 'Namespaced';
@@ -51,7 +51,7 @@ export const collectObjects = <K extends Kind, Kept>(
   kind: K,
   { namespace, keep }: { namespace: string | undefined; keep: (page: ObjectOf[K][]) => Kept[] },
 ): Promise<Kept[]> =>
-  collect<ObjectOf[K], Kept>(
+  collectListPages<ObjectOf[K], Kept>(
     kube,
     { apiVersion: API_VERSION, kind },
     { namespace: isNamespaced(kind) ? namespace : undefined, keep },
@@ -74,20 +74,24 @@ export async function getObject<K extends Kind>(
   kind: K,
   namespace: string,
   name: string,
-  say: (command: string) => string,
+  formatCommand: (command: string) => string,
 ): Promise<ObjectOf[K]> {
   const object = await kube.get<ObjectOf[K]>(keyFor(kind, namespace, name));
   if (object !== undefined) return object;
-  throw await notFound(kube, [kind], { namespace, name, say });
+  throw await buildNotFoundError(kube, [kind], { namespace, name, formatCommand });
 }
 
 /** Builds the not-found error for a name, with suggestions. */
-export async function notFound(
+export async function buildNotFoundError(
   kube: KubeClient,
   kinds: readonly Kind[],
-  { namespace, name, say }: { namespace: string; name: string; say: (command: string) => string },
+  {
+    namespace,
+    name,
+    formatCommand,
+  }: { namespace: string; name: string; formatCommand: (command: string) => string },
 ): Promise<CliError> {
-  const words = kinds.map(wordOf).join(' or ');
+  const words = kinds.map(getSingularKindName).join(' or ');
   const message = `${words} "${name}" not found${kinds.some(isNamespaced) ? ` in namespace ${namespace}` : ''}`;
   const lists = await Promise.all(
     kinds.map((kind) =>
@@ -100,7 +104,7 @@ export async function notFound(
   const all = lists.flat();
   const here = all.filter((one) => (one.namespace ?? namespace) === namespace).map((one) => one.name);
   const elsewhere = all.filter((one) => one.name === name).flatMap((one) => one.namespace ?? []);
-  const near = nearNames(name, [...new Set(here)]);
+  const near = findSimilarNames(name, [...new Set(here)]);
   const hints: string[] = [];
   if (near.length > 0) hints.push(`did you mean ${near.map((other) => `"${other}"`).join(', ')}?`);
   if (elsewhere.length > 0) {
@@ -112,7 +116,7 @@ export async function notFound(
         ? kinds.some(isNamespaced)
           ? `there are none in namespace ${namespace}; choose another namespace with -n NAMESPACE`
           : 'there are none in the cluster'
-        : `to list them: ${say(`get ${wordsOf(kinds[0]!)}`)}`,
+        : `to list them: ${formatCommand(`get ${getPluralKindName(kinds[0]!)}`)}`,
     );
   }
   return new CliError(message, { hints });

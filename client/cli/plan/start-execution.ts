@@ -31,7 +31,7 @@ export async function createExecution(
 }
 
 /** Reports that an execution was created, and watches it if requested. */
-export async function afterCreate(
+export async function reportCreatedExecution(
   context: CommandContext,
   cluster: Cluster,
   execution: DRPlanExecution,
@@ -51,7 +51,7 @@ export async function afterCreate(
       options.output,
     );
   }
-  context.terminal.note(`next: ${context.say(`watch ${metadata.name}`)}`);
+  context.terminal.note(`next: ${context.formatCommand(`watch ${metadata.name}`)}`);
   if (options.output !== undefined)
     await printValue(context.terminal, withoutManagedFields(execution), options.output);
   return EXIT.ok;

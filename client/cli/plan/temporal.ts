@@ -3,7 +3,7 @@ import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { CliError } from '../core/cli-error.js';
 import type { Cluster } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
-import { openTemporalOf, type TemporalAccess } from '../core/temporal.js';
+import { openClusterTemporal, type TemporalAccess } from '../core/temporal.js';
 
 /**
  * Connects to the Temporal that holds a run.
@@ -15,7 +15,7 @@ export const openTemporal = (
   cluster: Cluster,
   execution: DRPlanExecution,
 ): Promise<TemporalAccess> =>
-  openTemporalOf(context, cluster, {
+  openClusterTemporal(context, cluster, {
     recordedNamespace: execution.status?.temporal?.namespace,
     whose: `execution "${execution.metadata.name}"`,
   });

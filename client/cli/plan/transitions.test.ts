@@ -169,7 +169,10 @@ describe('transitions', () => {
       message: '',
       lastTransitionTime: at(1),
     });
-    const calm = execution({ phase: 'Running', conditions: [condition('Progressing', 'True', 'Running')] });
+    const healthy = execution({
+      phase: 'Running',
+      conditions: [condition('Progressing', 'True', 'Running')],
+    });
     const stuck = execution({
       phase: 'Running',
       conditions: [condition('Progressing', 'False', 'NoWorker')],
@@ -178,8 +181,8 @@ describe('transitions', () => {
       phase: 'Running',
       conditions: [condition('Succeeded', 'True', 'Done'), condition('Progressing', 'True', 'Running')],
     });
-    expect(short(transitionsBetween(execution({ phase: 'Running' }), calm, SEEN))).toEqual([]);
-    expect(short(transitionsBetween(calm, stuck, SEEN))).toEqual(['Progressing False NoWorker']);
+    expect(short(transitionsBetween(execution({ phase: 'Running' }), healthy, SEEN))).toEqual([]);
+    expect(short(transitionsBetween(healthy, stuck, SEEN))).toEqual(['Progressing False NoWorker']);
     expect(short(transitionsBetween(stuck, ended, SEEN))).toEqual(['Progressing True Running']);
   });
 

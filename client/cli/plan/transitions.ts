@@ -8,7 +8,12 @@ import type {
 } from '../../../api/plan/types.js';
 import { isTerminalExecution, isTerminalItem } from '../../../api/core/phase.js';
 import { withoutRepeats } from '../core/render/repeats.js';
-import { actionMessages, briefNoteOf, endNote, noteOf } from './render/execution-tree.js';
+import {
+  actionMessages,
+  formatBriefNote,
+  formatOutcomeNote,
+  formatItemNote,
+} from './render/execution-tree.js';
 
 /** A user-visible change in a run. */
 export interface Transition {
@@ -25,7 +30,7 @@ export interface Transition {
 }
 
 /** A stage, workflow or action of a run, with its path of names. */
-export interface Item {
+export interface RunItem {
   level: 'stage' | 'workflow' | 'action';
   path: string;
   status: StageStatus | WorkflowExecutionStatus | ActionStatus;
@@ -44,9 +49,9 @@ export function transitionsBetween(
   after: DRPlanExecution,
   seenAt: string,
 ): Transition[] {
-  const earlier = new Map(edgesOf(before).map(({ item }) => [item.path, item.status]));
+  const earlier = new Map(listRunItemEdges(before).map(({ item }) => [item.path, item.status]));
   // Collected in tree order, so that transitions with the same timestamp keep that order.
-  const items = edgesOf(after)
+  const items = listRunItemEdges(after)
     .filter(({ edge, item }) => edge === (isTerminalItem(item.status.phase) ? 'end' : 'start'))
     .flatMap(({ item }) => itemTransition(earlier.get(item.path), item, seenAt));
   return [
@@ -85,12 +90,12 @@ function runEnd(before: DRPlanExecution | undefined, after: DRPlanExecution, see
         { startTime: status?.startTime, completionTime: status?.completionTime ?? seenAt },
         0,
       ),
-      note: withoutRepeats(endNote(status ?? {}), actionMessages(status?.stageStatuses ?? [])),
+      note: withoutRepeats(formatOutcomeNote(status ?? {}), actionMessages(status?.stageStatuses ?? [])),
     },
   ];
 }
 
-function itemTransition(earlier: Item['status'] | undefined, item: Item, seenAt: string): Transition[] {
+function itemTransition(earlier: RunItem['status'] | undefined, item: RunItem, seenAt: string): Transition[] {
   const { status, level, path } = item;
   if (status.phase === 'Pending') return [];
   if (status.phase !== earlier?.phase) {
@@ -102,17 +107,17 @@ function itemTransition(earlier: Item['status'] | undefined, item: Item, seenAt:
         path,
         phase: status.phase,
         ...(ended && status.startTime !== undefined && { duration: elapsed(status, Date.parse(seenAt)) }),
-        note: briefNoteOf(status),
+        note: formatBriefNote(status),
       },
     ];
   }
   if (level !== 'action' || status.phase !== 'Running') return [];
   const [now, then] = [status as ActionStatus, earlier as ActionStatus];
   if ((now.retryCount ?? 0) > (then.retryCount ?? 0)) {
-    return [{ time: seenAt, level, path, phase: 'Retry', note: noteOf(now) }];
+    return [{ time: seenAt, level, path, phase: 'Retry', note: formatItemNote(now) }];
   }
   if (now.message !== undefined && now.message !== then.message) {
-    return [{ time: seenAt, level, path, phase: 'Running', note: noteOf(now) }];
+    return [{ time: seenAt, level, path, phase: 'Running', note: formatItemNote(now) }];
   }
   return [];
 }
@@ -126,7 +131,7 @@ function conditionTransitions(
   const ended = isTerminalExecution(after.status?.phase);
   return (after.status?.conditions ?? [])
     .filter(({ type }) => !(ended && type === 'Progressing'))
-    .filter((condition) => isNews(earlier.get(condition.type), condition))
+    .filter((condition) => isReportableChange(earlier.get(condition.type), condition))
     .map((condition) => ({
       time: condition.lastTransitionTime ?? seenAt,
       level: 'condition',
@@ -136,7 +141,7 @@ function conditionTransitions(
     }));
 }
 
-function isNews(before: Condition | undefined, now: Condition): boolean {
+function isReportableChange(before: Condition | undefined, now: Condition): boolean {
   if (PHASE_CONDITIONS.has(now.type)) return false;
   const changed = before?.status !== now.status || before.reason !== now.reason;
   // Progressing=True is normal, so it is reported only when it recovers from False.
@@ -144,31 +149,31 @@ function isNews(before: Condition | undefined, now: Condition): boolean {
 }
 
 /** The start or end of an item in a depth-first traversal of the tree. */
-export interface Edge {
+export interface RunItemEdge {
   edge: 'start' | 'end';
-  item: Item;
+  item: RunItem;
 }
 
 /**
  * Traverses a run's tree and returns each item twice, with its children between its start and its end. Skipped children
  * of a skipped item are omitted as redundant.
  */
-export function edgesOf(execution: DRPlanExecution | undefined): Edge[] {
+export function listRunItemEdges(execution: DRPlanExecution | undefined): RunItemEdge[] {
   return (execution?.status?.stageStatuses ?? []).flatMap((stage) => {
     const workflows = stage.workflowExecutions ?? [];
-    const names = distinct(workflows.map((workflow) => workflow.workflowRef.name));
+    const names = disambiguateNames(workflows.map((workflow) => workflow.workflowRef.name));
     const children = workflows.flatMap((workflow, index) => {
       const path = `${stage.name}/${names[index]}`;
       const actions = (workflow.actionStatuses ?? []).flatMap((action) =>
-        around({ level: 'action', path: `${path}/${action.name}`, status: action }, []),
+        wrapChildren({ level: 'action', path: `${path}/${action.name}`, status: action }, []),
       );
-      return around({ level: 'workflow', path, status: workflow }, actions);
+      return wrapChildren({ level: 'workflow', path, status: workflow }, actions);
     });
-    return around({ level: 'stage', path: stage.name, status: stage }, children);
+    return wrapChildren({ level: 'stage', path: stage.name, status: stage }, children);
   });
 }
 
-function around(item: Item, children: Edge[]): Edge[] {
+function wrapChildren(item: RunItem, children: RunItemEdge[]): RunItemEdge[] {
   const isSkipped = item.status.phase === 'Skipped';
   return [
     { edge: 'start', item },
@@ -178,7 +183,7 @@ function around(item: Item, children: Edge[]): Edge[] {
 }
 
 /** A workflow can appear twice in a stage. The second occurrence is named `name#2`. */
-function distinct(names: readonly string[]): string[] {
+function disambiguateNames(names: readonly string[]): string[] {
   const counts = new Map<string, number>();
   return names.map((name) => {
     const count = (counts.get(name) ?? 0) + 1;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { DRPlan, DRWorkflow } from '../../../api/plan/types.js';
-import { unreadParams } from './unread-params.js';
+import { findUnusedParams } from './unread-params.js';
 
 const plan: DRPlan = {
   metadata: { name: 'p', namespace: 'n' },
@@ -24,7 +24,7 @@ const workflow: DRWorkflow = {
   },
 };
 const warnings = (...names: string[]): string[] =>
-  unreadParams(
+  findUnusedParams(
     names.map((name) => ({ name, value: 'x' })),
     plan,
     [workflow],

@@ -1,8 +1,8 @@
-import { nearNames } from '../../../api/core/near.js';
+import { findSimilarNames } from '../../../api/core/near.js';
 import type { DRPlan, DRWorkflow, Parameter } from '../../../api/plan/types.js';
 
 /** Returns a warning for each parameter that the plan and its workflows do not use, with a suggested name. */
-export function unreadParams(
+export function findUnusedParams(
   params: readonly Parameter[],
   plan: DRPlan,
   workflows: readonly DRWorkflow[],
@@ -19,8 +19,8 @@ export function unreadParams(
   const known = new Set([...declared, ...read, ...indexed]);
   return params.flatMap(({ name }) => {
     if (known.has(name)) return [];
-    const [near] = nearNames(name, [...known], 1);
-    const meant = near === undefined ? '' : `; did you mean "${near}"?`;
-    return [`parameter "${name}" is not used${meant}`];
+    const [near] = findSimilarNames(name, [...known], 1);
+    const suggestion = near === undefined ? '' : `; did you mean "${near}"?`;
+    return [`parameter "${name}" is not used${suggestion}`];
   });
 }

@@ -3,8 +3,8 @@ import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { CliError } from '../core/cli-error.js';
 import type { CommandContext } from '../core/context.js';
-import { EXIT, exitCodeOf } from '../core/exit-codes.js';
-import { follow } from '../../shared/follow.js';
+import { EXIT, exitCodeForPhase } from '../core/exit-codes.js';
+import { followExecution } from '../../shared/follow.js';
 import { onInterrupt } from '../core/interrupt.js';
 import type { OutputFormat } from '../core/output-format.js';
 import { createWatchView } from './watch-view.js';
@@ -27,21 +27,21 @@ export async function watchExecution(
   const view = createWatchView(context, format);
   let last: DRPlanExecution | undefined;
   try {
-    for await (const event of follow(kube, key, interrupt.signal)) {
+    for await (const event of followExecution(kube, key, interrupt.signal)) {
       switch (event.kind) {
         case 'state':
           view.show(event.execution);
           last = event.execution;
           break;
         case 'unreachable':
-          view.remark(`${event.message}; retrying`);
+          view.showNotice(`${event.message}; retrying`);
           break;
         case 'deleted':
           throw new CliError(
             `execution ${key.namespace}/${key.name} was deleted while it was being watched`,
             {
               hints: [
-                `its result is in the plan's history: ${context.say(`describe plan/${last?.spec.planRef ?? 'NAME'}`)}`,
+                `its result is in the plan's history: ${context.formatCommand(`describe plan/${last?.spec.planRef ?? 'NAME'}`)}`,
               ],
             },
           );
@@ -53,11 +53,13 @@ export async function watchExecution(
     interrupt.dispose();
   }
   if (interrupt.interrupted() || last === undefined) {
-    const goesOn = isEnding ? 'the run is still being ended' : 'the run continues';
-    context.terminal.note(`detached; ${goesOn}. To watch again: ${context.say(`watch ${key.name}`)}`);
-    if (!isEnding) context.terminal.note(`to cancel it: ${context.say(`cancel ${key.name}`)}`);
+    const runState = isEnding ? 'the run is still being ended' : 'the run continues';
+    context.terminal.note(
+      `detached; ${runState}. To watch again: ${context.formatCommand(`watch ${key.name}`)}`,
+    );
+    if (!isEnding) context.terminal.note(`to cancel it: ${context.formatCommand(`cancel ${key.name}`)}`);
     return EXIT.interrupted;
   }
   await view.end(last);
-  return exitCodeOf(last.status?.phase);
+  return exitCodeForPhase(last.status?.phase);
 }

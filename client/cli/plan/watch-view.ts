@@ -16,7 +16,7 @@ import { transitionsBetween } from './transitions.js';
 export interface WatchView {
   show(execution: DRPlanExecution): void;
   /** Shows a notice, such as a lost connection. */
-  remark(text: string): void;
+  showNotice(text: string): void;
   /** Stops drawing. Called before {@link WatchView.end}, and also when the watch is aborted. */
   close(): void;
   /** Shows the run's result. */
@@ -24,9 +24,9 @@ export interface WatchView {
 }
 
 /** Warn if the bridge has not picked up an execution after this long. */
-const UNSEEN_AFTER_MS = 10_000;
+const PICKUP_WARNING_AFTER_MS = 10_000;
 const FRAME_MS = 200;
-const UNSEEN_CHECK_MS = 1000;
+const PICKUP_CHECK_MS = 1000;
 /** Maximum number of lines in the final tree. */
 const MAX_FINAL_LINES = 100;
 
@@ -39,44 +39,46 @@ export function createWatchView(context: CommandContext, format: OutputFormat | 
 }
 
 /** Returns a function that produces a warning once an execution has waited too long to be picked up. */
-function unseenRemarks({
+function createPickupWarning({
   now,
   program,
 }: CommandContext): (execution: DRPlanExecution | undefined) => string | undefined {
   const started = now();
   return (execution) =>
-    execution !== undefined && execution.status?.phase === undefined && now() - started > UNSEEN_AFTER_MS
+    execution !== undefined &&
+    execution.status?.phase === undefined &&
+    now() - started > PICKUP_WARNING_AFTER_MS
       ? `this execution has not been picked up yet; is the bridge running? (${program} status)`
       : undefined;
 }
 
 function createLineView(context: CommandContext, format: OutputFormat | undefined): WatchView {
-  const { terminal, now, say } = context;
-  const unseen = unseenRemarks(context);
+  const { terminal, now, formatCommand } = context;
+  const pickupWarning = createPickupWarning(context);
   // With an output format, standard output contains only the final object.
   const print = (text: string): void => (format === undefined ? terminal.out(text) : terminal.note(text));
   const style = format === undefined ? terminal.outStyle : terminal.noteStyle;
   let before: DRPlanExecution | undefined;
   const timer = setInterval(() => {
-    const text = unseen(before);
+    const text = pickupWarning(before);
     if (text === undefined) return;
     print(text);
     clearInterval(timer);
-  }, UNSEEN_CHECK_MS);
+  }, PICKUP_CHECK_MS);
   return {
     show(execution) {
       for (const transition of transitionsBetween(before, execution, new Date(now()).toISOString())) {
         print(transitionLine(transition, style));
       }
-      const hint = pauseHint(execution, say);
-      if (hint !== undefined && (before === undefined || pauseHint(before, say) === undefined))
+      const hint = pauseHint(execution, formatCommand);
+      if (hint !== undefined && (before === undefined || pauseHint(before, formatCommand) === undefined))
         terminal.note(hint);
       before = execution;
     },
-    remark: (text) => terminal.note(text),
+    showNotice: (text) => terminal.note(text),
     close: () => clearInterval(timer),
     async end(execution) {
-      for (const line of outcomeLines(execution, { style: terminal.noteStyle, say, now: now() }))
+      for (const line of outcomeLines(execution, { style: terminal.noteStyle, formatCommand, now: now() }))
         terminal.note(line);
       if (format !== undefined) await printValue(terminal, withoutManagedFields(execution), format);
     },
@@ -84,16 +86,16 @@ function createLineView(context: CommandContext, format: OutputFormat | undefine
 }
 
 function createLiveView(context: CommandContext, screen: Screen): WatchView {
-  const { terminal, now, say } = context;
+  const { terminal, now, formatCommand } = context;
   const { outStyle: style } = terminal;
-  const unseen = unseenRemarks(context);
+  const pickupWarning = createPickupWarning(context);
   const live = createLiveScreen(screen);
   let current: DRPlanExecution | undefined;
   let notice: string | undefined;
   const draw = (): void => {
     if (current === undefined) return;
     const { columns, rows } = screen.size();
-    const text = notice ?? unseen(current) ?? pauseHint(current, say);
+    const text = notice ?? pickupWarning(current) ?? pauseHint(current, formatCommand);
     live.draw(
       liveLines({
         execution: current,
@@ -113,7 +115,7 @@ function createLiveView(context: CommandContext, screen: Screen): WatchView {
       notice = undefined;
       draw();
     },
-    remark(text) {
+    showNotice(text) {
       notice = text;
       draw();
     },
@@ -125,7 +127,7 @@ function createLiveView(context: CommandContext, screen: Screen): WatchView {
       const { columns } = screen.size();
       const tree = compactTree(executionTree(execution.status?.stageStatuses ?? [], now()), MAX_FINAL_LINES);
       for (const line of renderTree(tree, { style, width: columns })) terminal.out(line);
-      for (const line of outcomeLines(execution, { style, say, now: now() })) terminal.out(line);
+      for (const line of outcomeLines(execution, { style, formatCommand, now: now() })) terminal.out(line);
       return Promise.resolve();
     },
   };

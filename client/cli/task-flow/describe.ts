@@ -9,7 +9,8 @@ import { oneLine } from '../core/render/text.js';
 import { age } from '../core/render/time.js';
 
 /** An object's status, or the workflow's query result, which has more detail. */
-export type Described = Omit<FlowStatus, 'conditions'> & Partial<Pick<FlowReport, 'finished' | 'conditions'>>;
+export type FlowDescription = Omit<FlowStatus, 'conditions'> &
+  Partial<Pick<FlowReport, 'finished' | 'conditions'>>;
 
 interface Options {
   /** `KIND/NAME`. */
@@ -34,14 +35,14 @@ const VERBS_BY_REASON: Record<string, string[]> = {
   Protected: ['protect --off'],
 };
 
-export const conditionOf = ({ conditions }: Described, type: string): FlowCondition | undefined =>
+export const findFlowCondition = ({ conditions }: FlowDescription, type: string): FlowCondition | undefined =>
   conditions?.find((one) => one.type === type);
 
 /** Returns the output lines of `flow describe`. */
-export function describeFlow(flow: Described, options: Options): string[] {
+export function describeFlow(flow: FlowDescription, options: Options): string[] {
   const { target, style, say } = options;
   const { operationContext: context } = flow;
-  const [ready, progressing] = [conditionOf(flow, 'Ready'), conditionOf(flow, 'Progressing')];
+  const [ready, progressing] = [findFlowCondition(flow, 'Ready'), findFlowCondition(flow, 'Progressing')];
   const isStuck =
     progressing?.status === 'False' && ready?.reason !== 'Failed' && progressing.reason !== ready?.reason;
   const rule = context?.failureRule;
@@ -50,7 +51,7 @@ export function describeFlow(flow: Described, options: Options): string[] {
     Status: flow.status,
     Ready: ready && (ready.status === 'True' ? 'True' : `${ready.status}, ${ready.reason}: ${ready.message}`),
     Flow: context && `${context.name ?? ''}, to "${context.targetStatus ?? ''}"`,
-    Plan: context?.plan && planText(parseJson(context.plan) ?? context.plan),
+    Plan: context?.plan && formatPlan(parseJson(context.plan) ?? context.plan),
     Retries: rule?.retryCount
       ? `${rule.retryCount} of ${rule.maxRetry ?? 0}, ${rule.failureStrategy ?? ''}`
       : undefined,
@@ -59,17 +60,17 @@ export function describeFlow(flow: Described, options: Options): string[] {
     Deadline: context?.deadline,
   };
   const verbs = [
-    ...(conditionOf(flow, 'Finished') === undefined
+    ...(findFlowCondition(flow, 'Finished') === undefined
       ? (VERBS_BY_REASON[progressing?.reason ?? ''] ?? VERBS_BY_REASON[ready?.reason ?? ''] ?? [])
       : []),
-    ...(conditionOf(flow, 'DeletionBlocked') === undefined ? [] : ['abandon']),
+    ...(findFlowCondition(flow, 'DeletionBlocked') === undefined ? [] : ['abandon']),
   ];
   return [
     ...fieldLines(
       Object.entries(fields).map(([name, value]) => [name, oneLine(value ?? '')]),
       style,
     ),
-    ...(context === undefined ? [] : ['', ...taskLines(flow, options)]),
+    ...(context === undefined ? [] : ['', ...formatTasks(flow, options)]),
     ...(verbs.length === 0
       ? []
       : [
@@ -83,8 +84,8 @@ export function describeFlow(flow: Described, options: Options): string[] {
   ];
 }
 
-function taskLines(
-  { operationContext: context = {}, finished = [] }: Described,
+function formatTasks(
+  { operationContext: context = {}, finished = [] }: FlowDescription,
   { style, now }: Options,
 ): string[] {
   const current = Math.max(1, context.idx ?? 1) - 1;
@@ -108,9 +109,11 @@ function taskLines(
 }
 
 /** Renders `{"delete":[{"name":"a","uid":"…"}]}` as `delete a`. */
-function planText(value: unknown): string {
-  if (Array.isArray(value)) return value.map(planText).join(', ');
+function formatPlan(value: unknown): string {
+  if (Array.isArray(value)) return value.map(formatPlan).join(', ');
   if (!isObject(value)) return String(value);
-  const parts = Object.entries(value).filter(([key, part]) => key !== 'uid' && planText(part) !== '');
-  return parts.map(([key, part]) => (key === 'name' ? planText(part) : `${key} ${planText(part)}`)).join(' ');
+  const parts = Object.entries(value).filter(([key, part]) => key !== 'uid' && formatPlan(part) !== '');
+  return parts
+    .map(([key, part]) => (key === 'name' ? formatPlan(part) : `${key} ${formatPlan(part)}`))
+    .join(' ');
 }

@@ -6,7 +6,7 @@ import { listPages } from '../../../kube/pages.js';
 import { CliError, usageError } from '../core/cli-error.js';
 import type { Cluster } from '../core/cluster.js';
 
-export interface FoundKind {
+export interface DiscoveredKind {
   apiVersion: string;
   group: string;
   kind: string;
@@ -28,8 +28,8 @@ interface Crd {
 }
 
 /** Recognizes CRDs by the kit's label or, for ob-operator's CRDs, by their schema fields. */
-export async function findKinds({ kube }: Cluster): Promise<FoundKind[]> {
-  const found: FoundKind[] = [];
+export async function discoverFlowKinds({ kube }: Cluster): Promise<DiscoveredKind[]> {
+  const found: DiscoveredKind[] = [];
   for await (const { items } of listPages<Crd>(kube, {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -54,26 +54,31 @@ export async function findKinds({ kube }: Cluster): Promise<FoundKind[]> {
 }
 
 /** Resolves a kind name from the command line to exactly one kind. */
-export function kindCalled(kinds: readonly FoundKind[], word: string): FoundKind {
+export function resolveFlowKind(kinds: readonly DiscoveredKind[], kindName: string): DiscoveredKind {
   const all = kinds.filter(({ role }) => role === 'flows');
   const [first, second] = all.filter(({ kind, plural, group }) =>
-    [kind.toLowerCase(), plural, `${plural}.${group}`].includes(word.toLowerCase()),
+    [kind.toLowerCase(), plural, `${plural}.${group}`].includes(kindName.toLowerCase()),
   );
   if (first !== undefined && second === undefined) return first;
-  throw new CliError(`"${word}" matches ${first === undefined ? 'no kind' : 'several kinds'} with flows`, {
-    hints: [`available kinds: ${all.map(({ plural, group }) => `${plural}.${group}`).join(', ') || 'none'}`],
-  });
+  throw new CliError(
+    `"${kindName}" matches ${first === undefined ? 'no kind' : 'several kinds'} with flows`,
+    {
+      hints: [
+        `available kinds: ${all.map(({ plural, group }) => `${plural}.${group}`).join(', ') || 'none'}`,
+      ],
+    },
+  );
 }
 
 /** Reads the object that `KIND/NAME` refers to. */
-export async function findObject(
+export async function findFlowObject(
   cluster: Cluster,
   target: string,
-): Promise<{ kind: FoundKind; rescue: FoundKind | undefined; key: ObjectKey; object: FlowObject }> {
-  const [word = '', name = '', ...more] = target.split('/');
+): Promise<{ kind: DiscoveredKind; rescue: DiscoveredKind | undefined; key: ObjectKey; object: FlowObject }> {
+  const [kindName = '', name = '', ...more] = target.split('/');
   if (name === '' || more.length > 0) throw usageError(`"${target}" is not of the form KIND/NAME`);
-  const kinds = await findKinds(cluster);
-  const kind = kindCalled(kinds, word);
+  const kinds = await discoverFlowKinds(cluster);
+  const kind = resolveFlowKind(kinds, kindName);
   const key = { apiVersion: kind.apiVersion, kind: kind.kind, namespace: cluster.namespace, name };
   const object = await cluster.kube.get<FlowObject>(key);
   if (object === undefined)

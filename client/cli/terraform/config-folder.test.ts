@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { readFolder } from './config-folder.js';
+import { readConfigurationDir } from './config-folder.js';
 
 let folder: string;
 beforeEach(async () => {
@@ -19,7 +19,7 @@ describe('reading a configuration from a directory', () => {
     await writeFile(join(folder, 'terraform.tfstate'), 'secret');
     await writeFile(join(folder, 'terraform.tfstate.backup'), 'secret');
     await writeFile(join(folder, '.terraform', 'plugin'), 'c');
-    expect(await readFolder(folder)).toEqual({ 'main.tf': 'a', 'modules/a/b.tf': 'b' });
+    expect(await readConfigurationDir(folder)).toEqual({ 'main.tf': 'a', 'modules/a/b.tf': 'b' });
   });
 
   it.each([
@@ -28,10 +28,10 @@ describe('reading a configuration from a directory', () => {
     ['has a binary file', 'main.tf', Buffer.from([0xff, 0xfe]), /not valid UTF-8 text/],
   ])('rejects a directory that %s', async (_, name, content, message) => {
     await writeFile(join(folder, name), content);
-    await expect(readFolder(folder)).rejects.toThrow(message);
+    await expect(readConfigurationDir(folder)).rejects.toThrow(message);
   });
 
   it('rejects a directory that does not exist', async () => {
-    await expect(readFolder(join(folder, 'none'))).rejects.toThrow(/cannot read/);
+    await expect(readConfigurationDir(join(folder, 'none'))).rejects.toThrow(/cannot read/);
   });
 });

@@ -13,7 +13,7 @@ const MAX_FILES = 1000;
  *
  * @throws CliError if the files exceed the limits or are not text
  */
-export async function readFolder(folder: string): Promise<Record<string, string>> {
+export async function readConfigurationDir(folder: string): Promise<Record<string, string>> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch((error: unknown) => {
     throw new CliError(`cannot read ${folder}: ${errorMessage(error)}`, { cause: error });
   });

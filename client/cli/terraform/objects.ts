@@ -1,6 +1,6 @@
 /** Looks up objects of the Terraform kinds for CLI commands. */
-import { isCalled } from '../../../api/core/kind-descriptor.js';
-import { nearNames } from '../../../api/core/near.js';
+import { matchesKindName } from '../../../api/core/kind-descriptor.js';
+import { findSimilarNames } from '../../../api/core/near.js';
 import { TERRAFORM_KIND_NAMES } from '../../../api/terraform/kind-names.js';
 import type { NotificationTarget } from '../../../api/terraform/schema/notification-target.js';
 import type { RunTask } from '../../../api/terraform/schema/run-task.js';
@@ -40,25 +40,25 @@ export const tfKey = (kind: TfKind, namespace: string, name: string): ObjectKey 
 });
 
 /** Returns the human-readable name of a kind. */
-export const tfWordOf = (kind: TfKind): string => TERRAFORM_KIND_NAMES[kind].word;
+export const tfKindDisplayName = (kind: TfKind): string => TERRAFORM_KIND_NAMES[kind].word;
 
 /** Resolves a kind name given on the command line. */
-export const tfKindOf = (word: string): TfKind | undefined =>
-  TF_KINDS.find((kind) => isCalled(TERRAFORM_KIND_NAMES[kind], word));
+export const parseTfKind = (word: string): TfKind | undefined =>
+  TF_KINDS.find((kind) => matchesKindName(TERRAFORM_KIND_NAMES[kind], word));
 
 /**
  * Parses `NAME` or `KIND/NAME`.
  *
  * @throws CliError if the kind is not one of `kinds`
  */
-export function tfNameOf(text: string, kinds: readonly TfKind[]): { kind?: TfKind; name: string } {
+export function parseTfName(text: string, kinds: readonly TfKind[]): { kind?: TfKind; name: string } {
   const slash = text.indexOf('/');
   if (slash === -1) return { name: text };
-  const kind = tfKindOf(text.slice(0, slash));
+  const kind = parseTfKind(text.slice(0, slash));
   if (kind !== undefined && kinds.includes(kind)) return { kind, name: text.slice(slash + 1) };
   throw usageError(
-    `"${text}" does not name a ${kinds.map(tfWordOf).join(' or ')}`,
-    `specify a name, or ${kinds.map((each) => `${tfWordOf(each).replaceAll(' ', '')}/NAME`).join(' or ')}; use -n for the namespace`,
+    `"${text}" does not name a ${kinds.map(tfKindDisplayName).join(' or ')}`,
+    `specify a name, or ${kinds.map((each) => `${tfKindDisplayName(each).replaceAll(' ', '')}/NAME`).join(' or ')}; use -n for the namespace`,
   );
 }
 
@@ -74,30 +74,30 @@ export async function listTf<K extends TfKind>(
 }
 
 /** The cluster and namespace in which a command looks up objects. */
-export interface TfPlace {
+export interface TfLookupScope {
   kube: KubeClient;
   namespace: string;
-  say: (command: string) => string;
+  formatCommand: (command: string) => string;
 }
 
 /** Gets an object by name. @throws CliError with similar names as a hint if the object does not exist */
 export async function getTf<K extends TfKind>(
-  { kube, namespace, say }: TfPlace,
+  { kube, namespace, formatCommand }: TfLookupScope,
   kind: K,
   name: string,
 ): Promise<TfObjectOf[K]> {
   const object = await kube.get<TfObjectOf[K]>(tfKey(kind, namespace, name));
   if (object !== undefined) return object;
   const names = (await listTf(kube, kind, namespace)).map(({ metadata }) => metadata.name);
-  const near = nearNames(name, names);
+  const similar = findSimilarNames(name, names);
   const { word, words } = TERRAFORM_KIND_NAMES[kind];
   throw new CliError(`${word} "${name}" not found in namespace ${namespace}`, {
     hints: [
-      near.length > 0
-        ? `did you mean ${near.map((other) => `"${other}"`).join(', ')}?`
+      similar.length > 0
+        ? `did you mean ${similar.map((other) => `"${other}"`).join(', ')}?`
         : names.length === 0
           ? `the namespace has no ${words}; select another one with -n NAMESPACE`
-          : `list them: ${say(`tf get ${words.replaceAll(' ', '')}`)}`,
+          : `list them: ${formatCommand(`tf get ${words.replaceAll(' ', '')}`)}`,
     ],
   });
 }

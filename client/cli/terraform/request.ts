@@ -2,7 +2,7 @@
 import { FIELD_MANAGER } from '../../../api/core/group.js';
 import { TERRAFORM_GROUP } from '../../../api/terraform/kind-names.js';
 import type { Cluster } from '../core/cluster.js';
-import { confirmIntent, type Intent } from '../core/confirm.js';
+import { confirmAction, type ConfirmationPrompt } from '../core/confirm.js';
 import type { CommandContext } from '../core/context.js';
 import { tfKey, type TfKind, type TfObjectOf } from './objects.js';
 
@@ -16,14 +16,14 @@ export interface TfRequest {
 }
 
 /** Shows the request, asks the user for confirmation and then submits it. */
-export async function confirmRequest(
+export async function confirmAndSubmitTfRequest(
   context: CommandContext,
   cluster: Cluster,
   request: TfRequest,
-  { intent, yes }: { intent: Intent; yes: boolean },
+  { intent, yes }: { intent: ConfirmationPrompt; yes: boolean },
 ): Promise<void> {
   const { terminal } = context;
-  await confirmIntent(
+  await confirmAction(
     terminal,
     {
       ...intent,

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
-import { addExamples, type Perform } from '../core/commands/shared.js';
+import { addExamples, type CommandRunner } from '../core/commands/shared.js';
 import { addTfAdopt } from './commands/adopt.js';
-import { addTfAnswer } from './commands/answer.js';
-import { addTfAround } from './commands/around.js';
+import { addTfReview } from './commands/answer.js';
+import { addTfTriggersAndDeliveries } from './commands/around.js';
 import { addTfDescribe } from './commands/describe.js';
 import { addTfEnv } from './commands/env.js';
 import { addTfGet } from './commands/get.js';
@@ -17,7 +17,7 @@ import { addTfTest } from './commands/test.js';
 import { addTfWatch } from './commands/watch.js';
 
 /** `drover tf …`: all commands for Terraform runs. */
-export function addTf(program: Command, perform: Perform): void {
+export function addTf(program: Command, perform: CommandRunner): void {
   const tf = program
     .command('tf')
     .summary('manage Terraform and OpenTofu runs: plan, approve, apply, state')
@@ -25,9 +25,9 @@ export function addTf(program: Command, perform: Perform): void {
       'Manage Terraform and OpenTofu runs in workspaces: plans, run tasks, approvals, applies and the resulting state. Names refer to objects in the current namespace.',
     );
   tf.commandsGroup('Runs:');
-  for (const add of [addTfRun, addTfWatch, addTfAnswer, addTfOverride, addTfStop]) add(tf, perform);
+  for (const add of [addTfRun, addTfWatch, addTfReview, addTfOverride, addTfStop]) add(tf, perform);
   tf.commandsGroup('Inspect:');
-  for (const add of [addTfGet, addTfDescribe, addTfLogs, addTfAround]) add(tf, perform);
+  for (const add of [addTfGet, addTfDescribe, addTfLogs, addTfTriggersAndDeliveries]) add(tf, perform);
   tf.commandsGroup('Workspaces:');
   for (const add of [addTfLock, addTfState, addTfAdopt, addTfEnv, addTfTest, addTfImport]) add(tf, perform);
   addExamples(tf, [

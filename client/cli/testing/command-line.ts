@@ -1,12 +1,12 @@
 /** The CLI for tests: in memory, non-interactive and without colors. */
 import type { Command } from 'commander';
 import { buildProgram } from '../program.js';
-import type { ProgramParts } from '../program.js';
+import type { CliDependencies } from '../program.js';
 import { createStyle } from '../core/render/style.js';
 import type { Terminal } from '../core/terminal.js';
 
 /** A CLI and its captured output. */
-export interface CommandLine {
+export interface TestCli {
   program: Command;
   /** Lines of standard output (`out`) and standard error (`notes`). */
   out: string[];
@@ -16,9 +16,9 @@ export interface CommandLine {
   codes: number[];
 }
 
-export function commandLine(
-  parts: Pick<ProgramParts, 'perform'> & { version?: string; asKubectlPlugin?: boolean } = {},
-): CommandLine {
+export function createTestCli(
+  parts: Pick<CliDependencies, 'perform'> & { version?: string; asKubectlPlugin?: boolean } = {},
+): TestCli {
   const { version = '1.2.3', asKubectlPlugin = false, perform } = parts;
   const style = createStyle({ color: false, unicode: true });
   const out: string[] = [];
@@ -41,14 +41,14 @@ export function commandLine(
     exit: (code) => void codes.push(code),
     ...(perform !== undefined && { perform }),
   });
-  silence(program, written);
+  captureParserOutput(program, written);
   return { program, out, notes, written, codes };
 }
 
-function silence(command: Command, written: string[]): void {
+function captureParserOutput(command: Command, written: string[]): void {
   command.configureOutput({
     writeOut: (text) => void written.push(text),
     writeErr: (text) => void written.push(text),
   });
-  for (const below of command.commands) silence(below, written);
+  for (const below of command.commands) captureParserOutput(below, written);
 }

@@ -1,37 +1,37 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import { protocolOf, type EventFields } from '../../../api/migration/event-codecs.js';
+import { protocolOfEventType, type EventFields } from '../../../api/migration/event-codecs.js';
 import { orderTopic, ownerOfTopic, SHARED_STATUS_TOPIC } from '../../../api/migration/topics.js';
-import { PeerUnavailable, SendRefused, type Channel } from '../shared/events/channel.js';
+import { PeerUnavailableError, SendRejectedError, type EventChannel } from '../shared/events/channel.js';
 import { httpConfigSchema, openHttpChannel } from '../shared/events/http-channel.js';
 import { kafkaConfigSchema, openKafkaChannel } from '../shared/events/kafka-channel.js';
 import { readTransportConfig } from '../shared/events/settings.js';
-import type { Satellite } from '../shared/satellite.js';
+import type { RemoteComponent } from '../shared/satellite.js';
 import type { GatewayConfig } from './config.js';
 
 /** The gateway's transports. */
-export interface Channels {
+export interface GatewayChannels {
   /** Sends an event to the hub named in its subject. */
   send(transport: string | undefined, event: EventFields): Promise<void>;
   close(): Promise<unknown>;
 }
 
-const HTTP_PAUSES_MS = [0, 1000, 2000];
+const HTTP_RETRY_DELAYS_MS = [0, 1000, 2000];
 
 /**
  * Opens the configured transports.
  *
  * @param parts.onEvent receives each event, with the hub that the transport authenticated as the sender
  */
-export async function openChannels(
+export async function openGatewayChannels(
   config: GatewayConfig,
   parts: {
-    satellite: Satellite;
+    component: RemoteComponent;
     log: Logger;
-    take: (event: EventFields | undefined, sender: unknown) => Promise<void>;
+    onEvent: (event: EventFields | undefined, sender: unknown) => Promise<void>;
   },
-): Promise<Channels> {
-  const { satellite, log, take } = parts;
+): Promise<GatewayChannels> {
+  const { component, log, onEvent } = parts;
   const {
     'http-config': httpFile,
     'kafka-config': kafkaFile,
@@ -40,7 +40,7 @@ export async function openChannels(
   const kafkaConfig = kafkaFile === undefined ? undefined : readTransportConfig(kafkaFile, kafkaConfigSchema);
   const kafka =
     kafkaConfig &&
-    (await satellite.waitFor('Kafka', () =>
+    (await component.waitFor('Kafka', () =>
       openKafkaChannel(kafkaConfig, {
         log,
         group: `drover-gateway-${config.global}`,
@@ -48,21 +48,21 @@ export async function openChannels(
           existing.filter(
             (topic) => ownerOfTopic(topic) !== undefined || (trustsShared && topic === SHARED_STATUS_TOPIC),
           ),
-        wants: (type) => protocolOf(type) !== undefined,
-        receive: ({ event, via }) => take(event, ownerOfTopic(via) ?? event?.source),
+        wants: (type) => protocolOfEventType(type) !== undefined,
+        receive: ({ event, via }) => onEvent(event, ownerOfTopic(via) ?? event?.source),
       }),
     ));
   const http =
     httpFile === undefined
       ? undefined
       : await openHttpChannel(readTransportConfig(httpFile, httpConfigSchema), ({ event, via }) =>
-          take(event, via),
+          onEvent(event, via),
         );
   return {
     async send(transport, event) {
       if (transport === 'kafka' && kafka !== undefined) return kafka.send(orderTopic(kafka.topics()), event);
-      if (transport === 'http' && http !== undefined) return post(http, event, log);
-      throw new SendRefused(`it was started without --${transport}-config`);
+      if (transport === 'http' && http !== undefined) return postWithRetries(http, event, log);
+      throw new SendRejectedError(`it was started without --${transport}-config`);
     },
     close: () => Promise.all([kafka?.close(), http?.close()]),
   };
@@ -72,13 +72,13 @@ export async function openChannels(
  * An unresponsive agent is treated like a silent agent behind a broker: the event counts as sent, and the run either
  * resends it or times out. If the send failed instead, the run would wait for that agent forever.
  */
-async function post(http: Channel, event: EventFields, log: Logger): Promise<void> {
-  for (const ms of HTTP_PAUSES_MS) {
+async function postWithRetries(http: EventChannel, event: EventFields, log: Logger): Promise<void> {
+  for (const ms of HTTP_RETRY_DELAYS_MS) {
     await sleep(ms);
     try {
       return await http.send(String(event.subject), event);
     } catch (error) {
-      if (!(error instanceof PeerUnavailable)) throw error;
+      if (!(error instanceof PeerUnavailableError)) throw error;
       log.warn(error.message);
     }
   }

@@ -1,26 +1,31 @@
-import { EVENT_TRANSPORTS } from '../shared/events/settings.js';
-import { group, setting, type OptionValues, type Program } from '../../../runtime/options/option.js';
+import { EVENT_TRANSPORT_OPTIONS } from '../shared/events/settings.js';
+import {
+  group,
+  setting,
+  type OptionValues,
+  type ComponentDefinition,
+} from '../../../runtime/options/option.js';
 import { INSTALLATION } from '../../../runtime/options/shared.js';
-import { GLOBAL_LINK, SATELLITE_PROBES } from '../shared/options.js';
+import { GLOBAL_HUB_OPTIONS, REMOTE_COMPONENT_PROBES } from '../shared/options.js';
 import { onOff } from '../../../runtime/options/types.js';
 
 const OPTIONS = {
   kubeconfig: INSTALLATION.kubeconfig,
   namespace: INSTALLATION.namespace,
-  ...GLOBAL_LINK,
-  ...EVENT_TRANSPORTS,
+  ...GLOBAL_HUB_OPTIONS,
+  ...EVENT_TRANSPORT_OPTIONS,
   ...group('CloudEvents', {
     'trust-shared-status-topic': setting(onOff, 'false', {
-      means: 'also read the gh-status topic, although any hub can impersonate another there',
+      description: 'also read the gh-status topic, although any hub can impersonate another there',
     }),
   }),
-  ...SATELLITE_PROBES,
+  ...REMOTE_COMPONENT_PROBES,
 };
 
 /** The gateway's option values, by option name. */
 export type GatewayConfig = OptionValues<typeof OPTIONS>;
 
-export const GATEWAY: Program<typeof OPTIONS> = {
+export const GATEWAY: ComponentDefinition<typeof OPTIONS> = {
   name: 'gateway',
   summary:
     'Connects migrations to agents that use CloudEvents. Configure Temporal with the standard TEMPORAL_* variables.',

@@ -1,15 +1,25 @@
 import { cutText } from '../../../api/core/text.js';
-import { decodeEvent, type EventFields } from '../../../api/migration/event-codecs.js';
-import type { Findings } from '../../../api/migration/messages.js';
+import { decodeMigrationEvent, type EventFields } from '../../../api/migration/event-codecs.js';
+import type { StageFindings } from '../../../api/migration/messages.js';
 import type { HubReport } from '../../../workflows/migration/contract-events.js';
-import { liveRuns, migrationIds, type GlobalHub, type LiveRun } from './live-runs.js';
+import {
+  listLiveMigrationRuns,
+  migrationIdsByRound,
+  type GlobalHubReader,
+  type LiveMigrationRun,
+} from './live-runs.js';
 
 /** The outcome of an inbound event. Every value except the first two means that the event was dropped. */
-export type Fate = 'signalled' | 'relayed' | 'malformed' | 'wrong_sender' | 'unknown_migration';
+export type InboundEventOutcome =
+  | 'signalled'
+  | 'relayed'
+  | 'malformed'
+  | 'wrong_sender'
+  | 'unknown_migration';
 
 /** The destinations of inbound events. */
-export interface Inbound extends GlobalHub {
-  signal(run: LiveRun, report: HubReport): Promise<unknown>;
+export interface InboundEventDeps extends GlobalHubReader {
+  signal(run: LiveMigrationRun, report: HubReport): Promise<unknown>;
   /** Forwards a bundle to its target when the hubs cannot reach each other. */
   relay(event: EventFields): Promise<void>;
 }
@@ -22,19 +32,19 @@ const MAX_TEXT = 500;
  *
  * @param sender the hub that the transport authenticated
  */
-export async function takeEvent(
-  inbound: Inbound,
+export async function routeInboundEvent(
+  inbound: InboundEventDeps,
   event: EventFields | undefined,
   sender: unknown,
-): Promise<Fate> {
-  const message = event && decodeEvent(event);
+): Promise<InboundEventOutcome> {
+  const message = event && decodeMigrationEvent(event);
   if (message === undefined || typeof event?.id !== 'string') return 'malformed';
   if (message.sender !== sender || message.kind === 'order') return 'wrong_sender';
   const isResync = message.kind === 'report' && message.findings.resync === true;
-  const isParty = ({ from, to }: LiveRun): boolean =>
+  const isParty = ({ from, to }: LiveMigrationRun): boolean =>
     message.kind === 'bundle' ? from === sender && to === message.receiver : from === sender || to === sender;
-  const runs = (await liveRuns(inbound)).filter((run) =>
-    isResync ? isParty(run) : migrationIds(run).includes(message.migrationId),
+  const runs = (await listLiveMigrationRuns(inbound)).filter((run) =>
+    isResync ? isParty(run) : migrationIdsByRound(run).includes(message.migrationId),
   );
   if (runs.length === 0) return 'unknown_migration';
   if (!runs.every(isParty)) return 'wrong_sender';
@@ -44,10 +54,13 @@ export async function takeEvent(
   }
   for (const run of runs) {
     await inbound.signal(run, {
-      ...bounded(message.findings),
+      ...truncateFindings(message.findings),
       eventId: `${message.sender}/${cutText(event.id, 100)}`,
       role: run.from === sender ? 'source' : 'target',
-      ...(!isResync && { stage: message.stage, round: migrationIds(run).indexOf(message.migrationId) }),
+      ...(!isResync && {
+        stage: message.stage,
+        round: migrationIdsByRound(run).indexOf(message.migrationId),
+      }),
     });
   }
   return 'signalled';
@@ -57,7 +70,7 @@ export async function takeEvent(
  * Truncates messages, which end up in workflow history and status (M11.5). The cluster lists drive decisions and are
  * kept whole.
  */
-function bounded({ errMessage, clusterErrors = {}, ...lists }: Findings): Findings {
+function truncateFindings({ errMessage, clusterErrors = {}, ...lists }: StageFindings): StageFindings {
   const errors = Object.entries(clusterErrors).slice(0, MAX_ERRORS);
   return {
     ...lists,

@@ -1,28 +1,38 @@
 import { v5 } from 'uuid';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
-import { readLease, type Holder, type Lease } from '../../../api/migration/lease.js';
-import { MARK } from '../../../api/migration/names.js';
+import {
+  parseMigrationLease,
+  type MigrationLockHolder,
+  type MigrationLease,
+} from '../../../api/migration/lease.js';
+import { MIGRATION_MARK } from '../../../api/migration/names.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { MAX_ROUNDS } from '../../../workflows/migration/contract-events.js';
+import { MAX_EVENT_ROUNDS } from '../../../workflows/migration/contract-events.js';
 
 /** The gateway's read access to the global hub. */
-export interface GlobalHub {
+export interface GlobalHubReader {
   kube: Pick<KubeClient, 'get' | 'list' | 'now'>;
   /** The namespace that Drover is installed in. */
   namespace: string;
 }
 
 /** An epoch that holds the lock on its pair of hubs. */
-export type LiveRun = Holder & { from: string; to: string };
+export type LiveMigrationRun = MigrationLockHolder & { from: string; to: string };
 
 /**
  * Lists the live runs from their locks. The locks outlive a deleted migration, so the gateway needs no state of its
  * own.
  */
-export async function liveRuns({ kube, namespace }: GlobalHub): Promise<LiveRun[]> {
-  const { items } = await kube.list<Lease>(HUB_KINDS.lease, { namespace, labelSelector: MARK });
+export async function listLiveMigrationRuns({
+  kube,
+  namespace,
+}: GlobalHubReader): Promise<LiveMigrationRun[]> {
+  const { items } = await kube.list<MigrationLease>(HUB_KINDS.lease, {
+    namespace,
+    labelSelector: MIGRATION_MARK,
+  });
   return items
-    .map(readLease)
+    .map(parseMigrationLease)
     .flatMap(({ holder, pair }) => (pair === undefined ? [] : [{ ...holder, ...pair }]));
 }
 
@@ -30,7 +40,7 @@ export async function liveRuns({ kube, namespace }: GlobalHub): Promise<LiveRun[
  * Returns the migration ID of each round of an epoch. The first round of the first epoch uses the UID, as agents expect
  * (M9.7).
  */
-export const migrationIds = ({ uid, epoch }: Holder): string[] =>
-  Array.from({ length: MAX_ROUNDS }, (_, round) =>
+export const migrationIdsByRound = ({ uid, epoch }: MigrationLockHolder): string[] =>
+  Array.from({ length: MAX_EVENT_ROUNDS }, (_, round) =>
     epoch === 1 && round === 0 ? uid : v5(`${epoch}/${round}`, uid),
   );

@@ -1,31 +1,31 @@
 /** The gateway sends the orders of runs as CloudEvents, and converts agent reports into signals (M9.1). */
 import { Client } from '@temporalio/client';
 import { Counter } from 'prom-client';
-import { openVoucher, Refused } from '../../../api/migration/voucher.js';
+import { verifyMigrationToken, MigrationRejectedError } from '../../../api/migration/voucher.js';
 import { createWorkflows } from '../../../client/runs/workflows.js';
 import { loadKubeConfig } from '../../../kube/config.js';
 import { createKubeClient } from '../../../kube/kubeconfig-client.js';
 import { ownNamespace } from '../../../kube/own-namespace.js';
-import { createErrorJudge } from '../shared/step-errors.js';
-import { SendRefused } from '../shared/events/channel.js';
+import { createStepErrorClassifier } from '../shared/step-errors.js';
+import { SendRejectedError } from '../shared/events/channel.js';
 import { readPublicKeys } from '../shared/options.js';
-import { runProgram, type ProgramContext } from '../../../runtime/run-program.js';
-import { openSatellite } from '../shared/satellite.js';
-import { connectSatellite, serveActivities } from '../shared/satellite-worker.js';
-import { stepActivity } from '../shared/step-activity.js';
-import { HUB_REPORT, type Dispatch } from '../../../workflows/migration/contract-events.js';
-import type { Task } from '../../../workflows/migration/contract-steps.js';
+import { runComponent, type ComponentContext } from '../../../runtime/run-program.js';
+import { startRemoteComponent } from '../shared/satellite.js';
+import { connectRemoteComponent, serveActivities } from '../shared/satellite-worker.js';
+import { createStepActivity } from '../shared/step-activity.js';
+import { HUB_REPORT, type SendEventInput } from '../../../workflows/migration/contract-events.js';
+import type { MigrationTask } from '../../../workflows/migration/contract-steps.js';
 import { gatewayQueue, migrationWorkflowId } from '../../../workflows/migration/contract.js';
-import { openChannels, type Channels } from './channels.js';
+import { openGatewayChannels, type GatewayChannels } from './channels.js';
 import { GATEWAY, type GatewayConfig } from './config.js';
-import { takeEvent, type Inbound } from './inbound.js';
-import { eventFor } from './outbound.js';
+import { routeInboundEvent, type InboundEventDeps } from './inbound.js';
+import { buildOrderEvent } from './outbound.js';
 
-async function run(context: ProgramContext<GatewayConfig>): Promise<void> {
+async function run(context: ComponentContext<GatewayConfig>): Promise<void> {
   const { config, log, stopped } = context;
   const { global: cluster = '' } = config;
-  const satellite = await openSatellite('gateway', context);
-  const { registry, onExchange } = satellite.metrics;
+  const component = await startRemoteComponent('gateway', context);
+  const { registry, onExchange } = component.metrics;
   const events = new Counter({
     name: 'drover_gateway_events_total',
     help: 'Number of events, by outcome.',
@@ -33,9 +33,9 @@ async function run(context: ProgramContext<GatewayConfig>): Promise<void> {
     registers: [registry],
   });
   const kube = createKubeClient(loadKubeConfig({ file: config.kubeconfig }), { onExchange });
-  const temporal = await connectSatellite(satellite, context);
+  const temporal = await connectRemoteComponent(component, context);
   const workflows = createWorkflows(new Client(temporal));
-  const inbound: Inbound = {
+  const inbound: InboundEventDeps = {
     kube,
     namespace: await ownNamespace(config.namespace),
     signal: (live, report) =>
@@ -47,32 +47,32 @@ async function run(context: ProgramContext<GatewayConfig>): Promise<void> {
         .send('http', event)
         .catch((error: Error) => log.warn(`cannot relay a bundle: ${error.message}`)),
   };
-  const channels: Channels = await openChannels(config, {
-    satellite,
+  const channels: GatewayChannels = await openGatewayChannels(config, {
+    component,
     log,
-    async take(event, sender) {
-      const fate = await takeEvent(inbound, event, sender);
-      events.inc({ fate });
-      log.info({ sender, fate }, 'event received');
+    async onEvent(event, sender) {
+      const outcome = await routeInboundEvent(inbound, event, sender);
+      events.inc({ fate: outcome });
+      log.info({ sender, fate: outcome }, 'event received');
     },
   });
-  const sendEvent = stepActivity(
-    async (task: Task & Dispatch, { workflowId }) => {
+  const sendEvent = createStepActivity(
+    async (task: MigrationTask & SendEventInput, { workflowId }) => {
       const publicKeys = readPublicKeys(config['voucher-keys']);
-      const vouched = openVoucher(task.voucher, { publicKeys, workflowId, now: kube.now() });
+      const verifiedRun = verifyMigrationToken(task.voucher, { publicKeys, workflowId, now: kube.now() });
       await channels.send(
-        vouched.events?.transport,
-        await eventFor(inbound, task, { run: vouched, publicKeys }),
+        verifiedRun.events?.transport,
+        await buildOrderEvent(inbound, task, { run: verifiedRun, publicKeys }),
       );
       events.inc({ fate: 'sent' });
       log.info({ workflowId, role: task.role, stage: task.stage }, 'event sent');
     },
-    createErrorJudge({
+    createStepErrorClassifier({
       now: Date.now,
-      isFinal: (error) => error instanceof Refused || error instanceof SendRefused,
+      isFinal: (error) => error instanceof MigrationRejectedError || error instanceof SendRejectedError,
     }),
   );
-  await serveActivities(satellite, {
+  await serveActivities(component, {
     temporal,
     queues: [gatewayQueue(cluster)],
     activities: { sendEvent },
@@ -81,4 +81,4 @@ async function run(context: ProgramContext<GatewayConfig>): Promise<void> {
   await channels.close();
 }
 
-await runProgram({ program: GATEWAY, component: 'gateway', run });
+await runComponent({ program: GATEWAY, component: 'gateway', run });

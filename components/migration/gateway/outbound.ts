@@ -1,29 +1,36 @@
 import { readBootstrapKubeconfig } from '../../../api/migration/bootstrap-kubeconfig.js';
-import { encodeMessage, type EventFields } from '../../../api/migration/event-codecs.js';
+import { encodeMigrationMessage, type EventFields } from '../../../api/migration/event-codecs.js';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
-import { GLOBAL_HUB, type Order } from '../../../api/migration/messages.js';
-import { readStatement, Refused, specDigest, type MigrationRun } from '../../../api/migration/voucher.js';
-import type { Dispatch } from '../../../workflows/migration/contract-events.js';
-import { liveRuns, migrationIds, type GlobalHub } from './live-runs.js';
+import { GLOBAL_HUB, type StageOrder } from '../../../api/migration/messages.js';
+import {
+  verifyStatement,
+  MigrationRejectedError,
+  digestMigrationSpec,
+  type MigrationRun,
+} from '../../../api/migration/voucher.js';
+import type { SendEventInput } from '../../../workflows/migration/contract-events.js';
+import { listLiveMigrationRuns, migrationIdsByRound, type GlobalHubReader } from './live-runs.js';
 
 /**
  * Builds the event that a run has requested.
  *
  * @throws MigrationRejectedError if the run has ended, or if its agents use the native transport
  */
-export async function eventFor(
-  hub: GlobalHub,
-  dispatch: Dispatch,
+export async function buildOrderEvent(
+  hub: GlobalHubReader,
+  dispatch: SendEventInput,
   { run, publicKeys }: { run: MigrationRun; publicKeys: readonly string[] },
 ): Promise<EventFields> {
   const { role, stage, clusters, placement, rollbackStage, time, expires, round, credential } = dispatch;
-  const migrationId = migrationIds(run)[round];
-  const isLive = (await liveRuns(hub)).some(({ uid, epoch }) => uid === run.uid && epoch === run.epoch);
+  const migrationId = migrationIdsByRound(run)[round];
+  const isLive = (await listLiveMigrationRuns(hub)).some(
+    ({ uid, epoch }) => uid === run.uid && epoch === run.epoch,
+  );
   if (run.events === undefined || migrationId === undefined || !isLive)
-    throw new Refused('the signed token is not for a running migration that uses CloudEvents');
+    throw new MigrationRejectedError('the signed token is not for a running migration that uses CloudEvents');
   checkDispatch(dispatch, run, hub.kube.now());
   const [receiver, peer] = role === 'source' ? [run.from, run.to] : [run.to, run.from];
-  const order: Order = {
+  const order: StageOrder = {
     kind: 'order',
     sender: GLOBAL_HUB,
     run: `${run.uid}/${run.epoch}`,
@@ -44,32 +51,41 @@ export async function eventFor(
     const namespace =
       credential === undefined
         ? await addonNamespace(hub, run)
-        : readStatement('credential', credential, { run, publicKeys }).namespace;
+        : verifyStatement('credential', credential, { run, publicKeys }).namespace;
     order.account = { name: run.name, namespace };
   } else if (stage === 'Initializing') {
     const kubeconfig = await readBootstrapKubeconfig((key) => hub.kube.get(key), run);
     if (kubeconfig === undefined)
-      throw new Refused(`the token of ManagedServiceAccount ${run.to}/${run.name} no longer exists`);
+      throw new MigrationRejectedError(
+        `the token of ManagedServiceAccount ${run.to}/${run.name} no longer exists`,
+      );
     order.kubeconfig = Buffer.from(kubeconfig).toString('base64');
   }
-  return encodeMessage(order, run.events[role]);
+  return encodeMigrationMessage(order, run.events[role]);
 }
 
 /** Agents drop any order older than one they have already seen, so a future timestamp would block later orders. */
 const MAX_AHEAD_MS = 120_000;
 
 /** Only the source knows what a Placement selects, so the source checks those names itself. */
-function checkDispatch({ spec, clusters, placement, time }: Dispatch, run: MigrationRun, now: number): void {
-  const { includedManagedClusters: listed = [], includedManagedClustersPlacementRef: named } = spec;
+function checkDispatch(
+  { spec, clusters, placement, time }: SendEventInput,
+  run: MigrationRun,
+  now: number,
+): void {
+  const { includedManagedClusters: listed = [], includedManagedClustersPlacementRef: placementRef } = spec;
   const isSelected =
-    (placement ?? named) === named && (Boolean(named) || clusters.every((name) => listed.includes(name)));
-  if (specDigest(spec) !== run.specDigest || !isSelected)
-    throw new Refused('the order names clusters or a Placement that the spec does not select');
+    (placement ?? placementRef) === placementRef &&
+    (Boolean(placementRef) || clusters.every((name) => listed.includes(name)));
+  if (digestMigrationSpec(spec) !== run.specDigest || !isSelected)
+    throw new MigrationRejectedError('the order names clusters or a Placement that the spec does not select');
   if (!(time <= now + MAX_AHEAD_MS))
-    throw new Refused("the order is dated in the future; compare Temporal's clock with the API server's");
+    throw new MigrationRejectedError(
+      "the order is dated in the future; compare Temporal's clock with the API server's",
+    );
 }
 
-const addonNamespace = async ({ kube }: GlobalHub, { to }: MigrationRun): Promise<string | undefined> =>
+const addonNamespace = async ({ kube }: GlobalHubReader, { to }: MigrationRun): Promise<string | undefined> =>
   (
     await kube.get<{ status?: { namespace?: string } }>({
       ...HUB_KINDS.addon,

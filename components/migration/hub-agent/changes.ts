@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HUB_KINDS, type HubObject } from '../../../api/migration/hub-kinds.js';
 import type { KubeClient } from '../../../kube/client.js';
-import type { Hub } from './hub.js';
+import type { AgentHub } from './hub.js';
 
 /** Each of these objects is either named after a cluster or in the cluster's namespace. */
 const WATCHED = [
@@ -15,13 +15,13 @@ const LINGER_MS = 15_000;
 const RETRY_MS = 2000;
 
 /** Shares one set of watches among all waiting steps. It caches no objects, and an idle agent watches nothing. */
-export function watchChanges(kube: KubeClient, onError: (error: unknown) => void): Hub['onChange'] {
+export function watchHubChanges(kube: KubeClient, onError: (error: unknown) => void): AgentHub['onChange'] {
   const listeners = new Set<(cluster: string | undefined) => void>();
   let watching: AbortController | undefined;
   let lingering: NodeJS.Timeout | undefined;
-  const tell = (cluster: string | undefined): void => listeners.forEach((listener) => listener(cluster));
+  const notify = (cluster: string | undefined): void => listeners.forEach((listener) => listener(cluster));
 
-  async function follow(
+  async function runWatch(
     { type, fieldSelector }: (typeof WATCHED)[number],
     signal: AbortSignal,
   ): Promise<void> {
@@ -31,9 +31,10 @@ export function watchChanges(kube: KubeClient, onError: (error: unknown) => void
           await kube.list(type, { fieldSelector, limit: 1, metadataOnly: true, signal })
         ).metadata;
         // Any cluster may have changed before this resourceVersion.
-        tell(undefined);
+        notify(undefined);
         for await (const event of kube.watch<HubObject>(type, { resourceVersion, fieldSelector, signal })) {
-          if (event.type !== 'BOOKMARK') tell(event.object.metadata.namespace ?? event.object.metadata.name);
+          if (event.type !== 'BOOKMARK')
+            notify(event.object.metadata.namespace ?? event.object.metadata.name);
         }
       } catch (error) {
         if (!signal.aborted) onError(error);
@@ -47,7 +48,7 @@ export function watchChanges(kube: KubeClient, onError: (error: unknown) => void
     clearTimeout(lingering);
     if (watching === undefined) {
       watching = new AbortController();
-      for (const watched of WATCHED) void follow(watched, watching.signal);
+      for (const watched of WATCHED) void runWatch(watched, watching.signal);
     }
     return () => {
       listeners.delete(listener);

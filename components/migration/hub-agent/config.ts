@@ -1,13 +1,13 @@
 import { TRANSPORTS } from '../../../api/migration/hub-link.js';
-import { EVENT_TRANSPORTS } from '../shared/events/settings.js';
+import { EVENT_TRANSPORT_OPTIONS } from '../shared/events/settings.js';
 import {
   group,
   optional,
   setting,
   type OptionValues,
-  type Program,
+  type ComponentDefinition,
 } from '../../../runtime/options/option.js';
-import { GLOBAL_LINK, SATELLITE_PROBES } from '../shared/options.js';
+import { GLOBAL_HUB_OPTIONS, REMOTE_COMPONENT_PROBES } from '../shared/options.js';
 import { INSTALLATION } from '../../../runtime/options/shared.js';
 import { oneOf, text } from '../../../runtime/options/types.js';
 
@@ -15,23 +15,23 @@ const OPTIONS = {
   ...group('The hub', {
     hub: optional(
       { ...text, placeholder: 'name' },
-      { means: "name of this hub's ManagedCluster on the global hub" },
+      { description: "name of this hub's ManagedCluster on the global hub" },
     ),
     kubeconfig: INSTALLATION.kubeconfig,
     namespace: optional(
       { ...text, placeholder: 'name' },
       {
-        means: "namespace of the agent's key and of the Placements that migrations refer to",
+        description: "namespace of the agent's key and of the Placements that migrations refer to",
         otherwise: "the pod's namespace",
       },
     ),
     transport: setting(oneOf(...TRANSPORTS), 'native', {
-      means: 'native: receive tasks from Temporal; kafka, http: receive CloudEvents',
+      description: 'native: receive tasks from Temporal; kafka, http: receive CloudEvents',
     }),
   }),
-  ...GLOBAL_LINK,
-  ...EVENT_TRANSPORTS,
-  ...SATELLITE_PROBES,
+  ...GLOBAL_HUB_OPTIONS,
+  ...EVENT_TRANSPORT_OPTIONS,
+  ...REMOTE_COMPONENT_PROBES,
 };
 
 const REQUIRED = {
@@ -41,9 +41,9 @@ const REQUIRED = {
 } as const;
 
 /** The agent's option values, by option name. */
-export type AgentConfig = OptionValues<typeof OPTIONS>;
+export type HubAgentConfig = OptionValues<typeof OPTIONS>;
 
-export const HUB_AGENT: Program<typeof OPTIONS> = {
+export const HUB_AGENT: ComponentDefinition<typeof OPTIONS> = {
   name: 'hub-agent',
   summary: 'Runs migration steps on one hub. Configure Temporal with the standard TEMPORAL_* variables.',
   options: OPTIONS,

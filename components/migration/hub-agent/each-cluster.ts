@@ -1,41 +1,41 @@
 import { cutText } from '../../../api/core/text.js';
 import { isConflict } from '../../../kube/error.js';
-import type { Selection, Tally } from '../../../workflows/migration/contract-steps.js';
-import type { StepContext } from './hub.js';
+import type { ClusterSelection, ClusterTally } from '../../../workflows/migration/contract-steps.js';
+import type { HubStepContext } from './hub.js';
 
 /** Describes what a cluster is waiting for, or is undefined if the cluster is done. */
-export type Missing = string | undefined;
+export type WaitReason = string | undefined;
 
 /** Maximum number of concurrent requests per task (M11.4). */
 const MAX_REQUESTS = 16;
 /** Unfinished clusters are reconciled at this interval even without a watch event. */
-const LOOK_AGAIN_MS = 4000;
+const RESYNC_MS = 4000;
 /** Changes that arrive in quick succession trigger a single reconcile. */
-const GATHER_MS = 50;
+const DEBOUNCE_MS = 50;
 const MAX_CONFLICTS = 5;
 const MAX_MESSAGE = 300;
 const MAX_EXPLAINED = 100;
 
 /** Calls `work` for each name with limited concurrency. Rejects with the first error once all calls have finished. */
-export async function inParallel(
-  { signal }: StepContext,
+export async function forEachClusterInParallel(
+  { signal }: HubStepContext,
   names: readonly string[],
   work: (name: string) => Promise<void>,
 ): Promise<void> {
   const queue = names.values();
-  const lane = async (): Promise<void> => {
+  const runSlot = async (): Promise<void> => {
     for (const name of queue) {
       signal.throwIfAborted();
       await work(name);
     }
   };
-  const lanes = Array.from({ length: Math.min(MAX_REQUESTS, names.length) }, lane);
-  await Promise.allSettled(lanes);
-  await Promise.all(lanes);
+  const slots = Array.from({ length: Math.min(MAX_REQUESTS, names.length) }, runSlot);
+  await Promise.allSettled(slots);
+  await Promise.all(slots);
 }
 
 /** Retries a read and its conditional write after an update conflict. */
-export async function despiteConflicts<T>(work: () => Promise<T>): Promise<T> {
+export async function retryOnHubConflict<T>(work: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       return await work();
@@ -49,52 +49,52 @@ export async function despiteConflicts<T>(work: () => Promise<T>): Promise<T> {
  * Reconciles each cluster, and again whenever it changes, until all are done or the time limit is reached. A problem
  * with one cluster never blocks another (M5.2).
  */
-export async function eachCluster(
-  context: StepContext,
-  { clusters, waitMs }: Selection,
-  advance: (name: string) => Promise<Missing>,
-): Promise<Tally> {
+export async function reconcileClusters(
+  context: HubStepContext,
+  { clusters, waitMs }: ClusterSelection,
+  advance: (name: string) => Promise<WaitReason>,
+): Promise<ClusterTally> {
   const { clock, signal, run, step } = context;
   const end = clock.now() + waitMs;
   const done: string[] = [];
-  const failed: Tally['failed'] = {};
+  const failed: ClusterTally['failed'] = {};
   const open = new Map(clusters.map((name) => [name, '']));
   const changed = new Set(clusters);
-  let wake = (): void => undefined;
+  let resume = (): void => undefined;
 
-  async function look(name: string): Promise<void> {
+  async function reconcile(name: string): Promise<void> {
     try {
-      const missing = await despiteConflicts(() => advance(name));
-      if (missing !== undefined) return void open.set(name, missing);
+      const waitReason = await retryOnHubConflict(() => advance(name));
+      if (waitReason !== undefined) return void open.set(name, waitReason);
       done.push(name);
     } catch (error) {
-      const { isFinal, message } = context.judge(error, `${run.uid} ${run.epoch} ${step} ${name}`);
+      const { isFinal, message } = context.classifyError(error, `${run.uid} ${run.epoch} ${step} ${name}`);
       if (!isFinal) return void open.set(name, cutText(message, MAX_MESSAGE));
       failed[name] = cutText(message, MAX_MESSAGE);
     }
     open.delete(name);
   }
 
-  function touch(cluster?: string): void {
+  function enqueue(cluster?: string): void {
     for (const name of cluster === undefined ? open.keys() : [cluster]) if (open.has(name)) changed.add(name);
-    if (changed.size > 0) wake();
+    if (changed.size > 0) resume();
   }
 
-  const onAbort = (): void => touch();
+  const onAbort = (): void => enqueue();
   signal.addEventListener('abort', onAbort);
-  const stopListening = context.onChange(touch);
+  const stopListening = context.onChange(enqueue);
   try {
     for (;;) {
       const names = [...changed].filter((name) => open.has(name));
       changed.clear();
-      await inParallel(context, names, look);
-      const left = end - clock.now();
-      if (open.size === 0 || left <= 0)
+      await forEachClusterInParallel(context, names, reconcile);
+      const remainingMs = end - clock.now();
+      if (open.size === 0 || remainingMs <= 0)
         return { done, failed, open: Object.fromEntries([...open].slice(0, MAX_EXPLAINED)) };
-      const stopTimer = clock.after(Math.min(left, LOOK_AGAIN_MS), touch);
-      if (changed.size === 0) await new Promise<void>((resolve) => (wake = resolve));
+      const stopTimer = clock.after(Math.min(remainingMs, RESYNC_MS), enqueue);
+      if (changed.size === 0) await new Promise<void>((resolve) => (resume = resolve));
       stopTimer();
-      await new Promise<void>((resolve) => clock.after(GATHER_MS, resolve));
+      await new Promise<void>((resolve) => clock.after(DEBOUNCE_MS, resolve));
     }
   } finally {
     stopListening();

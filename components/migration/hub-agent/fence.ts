@@ -3,10 +3,10 @@
  * existing mark is higher. An attempt that Temporal has abandoned therefore cannot undo later writes if it resumes.
  */
 import { isObject, parseJson } from '../../../api/core/json.js';
-import { holderOf, type ManagedCluster } from '../../../api/migration/hub-kinds.js';
-import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';
-import { Refused } from '../../../api/migration/voucher.js';
-import { annotated, readCluster, type StepContext } from './hub.js';
+import { ownerMigrationUid, type ManagedCluster } from '../../../api/migration/hub-kinds.js';
+import { CLUSTER_ANNOTATIONS, MIGRATION_MARK } from '../../../api/migration/names.js';
+import { MigrationRejectedError } from '../../../api/migration/voucher.js';
+import { withHubAnnotations, readManagedCluster, type HubStepContext } from './hub.js';
 
 /**
  * The writes, in the order in which a run can request them. The numbers are stored in marks on hubs: never change them.
@@ -25,7 +25,7 @@ const RANKS = {
 type Write = keyof typeof RANKS;
 
 /** The state of a ManagedCluster that a rollback needs. It is written atomically with the change that it describes. */
-export interface Before {
+export interface RollbackInfo {
   /** On the source: the previous values of the changed annotations, or null if an annotation was not set. */
   annotations?: Record<string, string | null>;
   flipped?: boolean;
@@ -35,42 +35,51 @@ export interface Before {
   ownsAddonConfig?: boolean;
 }
 
-export function beforeOf({ metadata }: ManagedCluster): Before {
+export function readRollbackInfo({ metadata }: ManagedCluster): RollbackInfo {
   const value = parseJson(metadata.annotations?.[CLUSTER_ANNOTATIONS.before] ?? '');
   return isObject(value) ? value : {};
 }
 
 /** Returns the cluster with additional rollback information. */
-export const noting = (cluster: ManagedCluster, more: Before): ManagedCluster =>
-  annotated(cluster, { [CLUSTER_ANNOTATIONS.before]: JSON.stringify({ ...beforeOf(cluster), ...more }) });
+export const withRollbackInfo = (cluster: ManagedCluster, more: RollbackInfo): ManagedCluster =>
+  withHubAnnotations(cluster, {
+    [CLUSTER_ANNOTATIONS.before]: JSON.stringify({ ...readRollbackInfo(cluster), ...more }),
+  });
 
 /**
  * Whether the source has flipped the cluster: set hubAcceptsClient to false to send it to the target. The mark is
  * checked too, because users can remove the rollback annotation.
  */
 export const wasFlipped = (cluster: ManagedCluster): boolean =>
-  beforeOf(cluster).flipped === true ||
-  [RANKS.flip, RANKS.remove].some((rank) => cluster.metadata.annotations?.[MARK]?.endsWith(`/${rank}`));
+  readRollbackInfo(cluster).flipped === true ||
+  [RANKS.flip, RANKS.remove].some((rank) =>
+    cluster.metadata.annotations?.[MIGRATION_MARK]?.endsWith(`/${rank}`),
+  );
 
-const markOf = ({ run }: StepContext, write: Write): string => `${run.uid}/${run.epoch}/${RANKS[write]}`;
+const formatMark = ({ run }: HubStepContext, write: Write): string =>
+  `${run.uid}/${run.epoch}/${RANKS[write]}`;
 
 /**
  * Returns the command that restores a lost mark. Only a user may decide that an unmarked cluster belongs to the
  * migration (M8.4).
  */
-export const markCommand = (context: StepContext, name: string, write: Write): string =>
-  `kubectl annotate managedcluster ${name} ${MARK}=${markOf(context, write)}`;
+export const restoreMarkCommand = (context: HubStepContext, name: string, write: Write): string =>
+  `kubectl annotate managedcluster ${name} ${MIGRATION_MARK}=${formatMark(context, write)}`;
 
 /** Returns the cluster with the mark for a write. `release` removes the mark. */
-export const marked = (context: StepContext, cluster: ManagedCluster, write: Write): ManagedCluster =>
-  annotated(
+export const withMigrationMark = (
+  context: HubStepContext,
+  cluster: ManagedCluster,
+  write: Write,
+): ManagedCluster =>
+  withHubAnnotations(
     cluster,
     write === 'release'
-      ? { [MARK]: undefined, [CLUSTER_ANNOTATIONS.before]: undefined }
-      : { [MARK]: markOf(context, write) },
+      ? { [MIGRATION_MARK]: undefined, [CLUSTER_ANNOTATIONS.before]: undefined }
+      : { [MIGRATION_MARK]: formatMark(context, write) },
   );
 
-export const accepting = (cluster: ManagedCluster): ManagedCluster => ({
+export const withClientAccepted = (cluster: ManagedCluster): ManagedCluster => ({
   ...cluster,
   spec: { ...cluster.spec, hubAcceptsClient: true },
 });
@@ -79,48 +88,55 @@ export const accepting = (cluster: ManagedCluster): ManagedCluster => ({
  * Returns the cluster with hubAcceptsClient set to false. Without the annotation, automatic approval would accept it
  * again (M4.5).
  */
-export function refusing({ kube }: StepContext, cluster: ManagedCluster): ManagedCluster {
+export function withClientRejected({ kube }: HubStepContext, cluster: ManagedCluster): ManagedCluster {
   const { acceptedOn } = CLUSTER_ANNOTATIONS;
   const since = cluster.metadata.annotations?.[acceptedOn] ?? new Date(kube.now()).toISOString();
-  return annotated(
+  return withHubAnnotations(
     { ...cluster, spec: { ...cluster.spec, hubAcceptsClient: false } },
     { [acceptedOn]: since },
   );
 }
 
 /** Reads a ManagedCluster if it carries this migration's mark. */
-export async function findOwn(context: StepContext, name: string): Promise<ManagedCluster | undefined> {
-  const cluster = await readCluster(context, name);
-  return holderOf(cluster) === context.run.uid ? cluster : undefined;
+export async function findClaimedCluster(
+  context: HubStepContext,
+  name: string,
+): Promise<ManagedCluster | undefined> {
+  const cluster = await readManagedCluster(context, name);
+  return ownerMigrationUid(cluster) === context.run.uid ? cluster : undefined;
 }
 
-/** Like {@link findOwn}, but throws a MigrationRejectedError if there is no such cluster. */
-export async function readOwn(context: StepContext, name: string): Promise<ManagedCluster> {
-  const cluster = await findOwn(context, name);
+/** Like {@link findClaimedCluster}, but throws a MigrationRejectedError if there is no such cluster. */
+export async function requireClaimedCluster(context: HubStepContext, name: string): Promise<ManagedCluster> {
+  const cluster = await findClaimedCluster(context, name);
   if (cluster === undefined)
-    throw new Refused(`${context.name} has no ManagedCluster ${name} with this migration's mark`);
+    throw new MigrationRejectedError(
+      `${context.name} has no ManagedCluster ${name} with this migration's mark`,
+    );
   return cluster;
 }
 
 /** Returns a positive number if the cluster has had a later write than this one, and 0 if this write was its last. */
-export function compareMark({ run }: StepContext, { metadata }: ManagedCluster, write: Write): number {
-  const [, epoch, rank] = (metadata.annotations?.[MARK] ?? '').split('/');
+export function compareMark({ run }: HubStepContext, { metadata }: ManagedCluster, write: Write): number {
+  const [, epoch, rank] = (metadata.annotations?.[MIGRATION_MARK] ?? '').split('/');
   return Number(epoch) - run.epoch || Number(rank) - RANKS[write];
 }
 
 /** @throws MigrationRejectedError unless the cluster belongs to this migration and has had no later write */
-export function checkFence(context: StepContext, cluster: ManagedCluster, write: Write): void {
+export function checkFence(context: HubStepContext, cluster: ManagedCluster, write: Write): void {
   context.signal.throwIfAborted();
-  if (holderOf(cluster) !== context.run.uid || !(compareMark(context, cluster, write) <= 0))
-    throw new Refused(`"${write}" is out of date: ManagedCluster ${cluster.metadata.name} has a later mark`);
+  if (ownerMigrationUid(cluster) !== context.run.uid || !(compareMark(context, cluster, write) <= 0))
+    throw new MigrationRejectedError(
+      `"${write}" is out of date: ManagedCluster ${cluster.metadata.name} has a later mark`,
+    );
 }
 
 /** Writes a modified cluster, conditional on the resourceVersion that was read. */
-export function writeCluster(
-  context: StepContext,
+export function writeFencedCluster(
+  context: HubStepContext,
   changed: ManagedCluster,
   write: Write,
 ): Promise<ManagedCluster> {
   checkFence(context, changed, write);
-  return context.kube.replace(marked(context, changed, write));
+  return context.kube.replace(withMigrationMark(context, changed, write));
 }

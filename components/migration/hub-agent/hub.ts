@@ -1,5 +1,5 @@
 /** The context that steps run in, and the reads that they share. */
-import type { Encrypt, HubIdentity } from '../../../api/migration/hub-key.js';
+import type { EncryptForHub, HubIdentity } from '../../../api/migration/hub-key.js';
 import {
   HUB_KINDS,
   type HubObject,
@@ -9,22 +9,22 @@ import {
 import type { MigrationRun } from '../../../api/migration/voucher.js';
 import type { KubeClient, ListOptions } from '../../../kube/client.js';
 import { listPages } from '../../../kube/pages.js';
-import { isKindMissing, type JudgeError } from '../shared/step-errors.js';
+import { isKindMissing, type StepErrorClassifier } from '../shared/step-errors.js';
 
 /** The part of a Kubernetes client that steps use. */
 export type HubClient = Pick<KubeClient, 'get' | 'list' | 'create' | 'replace' | 'delete' | 'now' | 'raw'>;
 
 /** An agent's view of its hub. */
-export interface Hub {
+export interface AgentHub {
   name: string;
   /** The agent's namespace, where Placements are looked up. */
   namespace: string;
   kube: HubClient;
   identity: HubIdentity;
-  encrypt: Encrypt;
+  encrypt: EncryptForHub;
   /** The global hub's public keys, which verify signed tokens. */
-  voucherKeys(): readonly string[];
-  judge: JudgeError;
+  tokenKeys(): readonly string[];
+  classifyError: StepErrorClassifier;
   clock: {
     now(): number;
     /** @returns a function that cancels the timer */ after(ms: number, then: () => void): () => void;
@@ -36,11 +36,11 @@ export interface Hub {
    */
   onChange(listener: (cluster: string | undefined) => void): () => void;
   /** A cache of earlier observations. Losing it only costs time. */
-  sightings: { get(key: string): string | undefined; set(key: string, value: string): unknown };
+  observations: { get(key: string): string | undefined; set(key: string, value: string): unknown };
 }
 
 /** The context for one step of one run. */
-export interface StepContext extends Hub {
+export interface HubStepContext extends AgentHub {
   run: Pick<MigrationRun, 'uid' | 'epoch' | 'name' | 'to'>;
   step: string;
   signal: AbortSignal;
@@ -49,21 +49,21 @@ export interface StepContext extends Hub {
 }
 
 /** The context for a Temporal task, whose signed token describes the run in full. */
-export interface TaskContext extends StepContext {
+export interface HubTaskContext extends HubStepContext {
   run: MigrationRun;
 }
 
-export const readCluster = ({ kube }: Hub, name: string): Promise<ManagedCluster | undefined> =>
+export const readManagedCluster = ({ kube }: AgentHub, name: string): Promise<ManagedCluster | undefined> =>
   kube.get({ ...HUB_KINDS.cluster, name });
 
 /** Name of the ManifestWork that holds a cluster's klusterlet. */
 export const klusterletWorkName = (cluster: string): string => `${cluster}-klusterlet`;
 
-export const readKlusterletWork = ({ kube }: Hub, cluster: string): Promise<ManifestWork | undefined> =>
+export const readKlusterletWork = ({ kube }: AgentHub, cluster: string): Promise<ManifestWork | undefined> =>
   kube.get({ ...HUB_KINDS.work, namespace: cluster, name: klusterletWorkName(cluster) });
 
 /** Reads a cluster's KlusterletAddonConfig. Not every hub has this CRD. */
-export const readAddonConfig = ({ kube }: Hub, name: string): Promise<HubObject | undefined> =>
+export const readAddonConfig = ({ kube }: AgentHub, name: string): Promise<HubObject | undefined> =>
   ifInstalled(kube.get<HubObject>({ ...HUB_KINDS.addonConfig, namespace: name, name }));
 
 /** Resolves to the response, or to undefined if the hub does not have the CRD. */
@@ -74,8 +74,8 @@ export const ifInstalled = <T>(request: Promise<T>): Promise<T | undefined> =>
   });
 
 /** Yields all objects of a kind, holding at most one page in memory. */
-export async function* objectsOf<T = HubObject>(
-  { kube }: Hub,
+export async function* iterateHubObjects<T = HubObject>(
+  { kube }: AgentHub,
   type: { apiVersion: string; kind: string },
   options?: ListOptions,
 ): AsyncGenerator<T> {
@@ -83,7 +83,10 @@ export async function* objectsOf<T = HubObject>(
 }
 
 /** Returns the object with updated annotations. An undefined value removes the annotation. */
-export function annotated<T extends HubObject>(object: T, changes: Record<string, string | undefined>): T {
+export function withHubAnnotations<T extends HubObject>(
+  object: T,
+  changes: Record<string, string | undefined>,
+): T {
   const entries = Object.entries({ ...object.metadata.annotations, ...changes }).filter(
     ([, value]) => value !== undefined,
   );

@@ -1,23 +1,25 @@
 /** The hub agent executes migration steps on one hub. */
 import { loadKubeConfig } from '../../../kube/config.js';
 import { createKubeClient } from '../../../kube/kubeconfig-client.js';
-import { runProgram, type ProgramContext } from '../../../runtime/run-program.js';
-import { openSatellite } from '../shared/satellite.js';
-import { HUB_AGENT, type AgentConfig } from './config.js';
-import { openHub } from './open-hub.js';
-import { serveTasks } from './serve-tasks.js';
+import { runComponent, type ComponentContext } from '../../../runtime/run-program.js';
+import { startRemoteComponent } from '../shared/satellite.js';
+import { HUB_AGENT, type HubAgentConfig } from './config.js';
+import { openAgentHub } from './open-hub.js';
+import { serveTemporalTasks } from './serve-tasks.js';
 
-async function run(context: ProgramContext<AgentConfig>): Promise<void> {
+async function run(context: ComponentContext<HubAgentConfig>): Promise<void> {
   const { config, log } = context;
-  const satellite = await openSatellite('hub-agent', context);
+  const component = await startRemoteComponent('hub-agent', context);
   const kube = createKubeClient(loadKubeConfig({ file: config.kubeconfig }), {
-    onExchange: satellite.metrics.onExchange,
+    onExchange: component.metrics.onExchange,
   });
-  const hub = await satellite.waitFor('the hub', () => openHub(config, { kube, log }));
+  const hub = await component.waitFor('the hub', () => openAgentHub(config, { kube, log }));
   // Imported lazily, so that a native agent never loads the Kafka client.
   const serve =
-    config.transport === 'native' ? serveTasks : (await import('./events/serve-events.js')).serveEvents;
-  await serve(hub, satellite, context);
+    config.transport === 'native'
+      ? serveTemporalTasks
+      : (await import('./events/serve-events.js')).serveCloudEvents;
+  await serve(hub, component, context);
 }
 
-await runProgram({ program: HUB_AGENT, component: 'hub-agent', run });
+await runComponent({ program: HUB_AGENT, component: 'hub-agent', run });

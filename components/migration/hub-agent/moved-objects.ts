@@ -3,12 +3,12 @@
  * does not have to trust the source.
  */
 import { HUB_KINDS, type HubObject, type ManagedCluster } from '../../../api/migration/hub-kinds.js';
-import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';
-import { beforeOf } from './fence.js';
-import { annotated } from './hub.js';
+import { CLUSTER_ANNOTATIONS, MIGRATION_MARK } from '../../../api/migration/names.js';
+import { readRollbackInfo } from './fence.js';
+import { withHubAnnotations } from './hub.js';
 
 /** The objects of one cluster. */
-export interface Moved {
+export interface MovedObjects {
   cluster: ManagedCluster;
   addonConfig?: HubObject;
 }
@@ -16,36 +16,44 @@ export interface Moved {
 /** Maximum JSON size of one cluster's objects, and of all the objects in one parcel. */
 export const MAX_MOVED_BYTES = 128 * 1024;
 
-export const sizeOf = (moved: Moved): number => Buffer.byteLength(JSON.stringify(moved));
+export const movedObjectsSize = (moved: MovedObjects): number => Buffer.byteLength(JSON.stringify(moved));
 
 /** Returns the cluster with the annotations that it had before the migration. */
-export const withFormerAnnotations = (cluster: ManagedCluster): ManagedCluster =>
-  annotated(
+export const withOriginalAnnotations = (cluster: ManagedCluster): ManagedCluster =>
+  withHubAnnotations(
     cluster,
     Object.fromEntries(
-      Object.entries(beforeOf(cluster).annotations ?? {}).map(([key, value]) => [key, value ?? undefined]),
+      Object.entries(readRollbackInfo(cluster).annotations ?? {}).map(([key, value]) => [
+        key,
+        value ?? undefined,
+      ]),
     ),
   );
 
 /** Strips all hub-specific fields. The kinds are fixed, and every object is named after the cluster (M3.4). */
-export function portable({ cluster, addonConfig }: Moved): Moved {
+export function toPortableObjects({ cluster, addonConfig }: MovedObjects): MovedObjects {
   const { before, migrating, guard, acceptedOn } = CLUSTER_ANNOTATIONS;
   const dropped = Object.fromEntries(
-    [MARK, before, migrating, guard, acceptedOn, 'kubectl.kubernetes.io/last-applied-configuration'].map(
-      (key) => [key, undefined],
-    ),
+    [
+      MIGRATION_MARK,
+      before,
+      migrating,
+      guard,
+      acceptedOn,
+      'kubectl.kubernetes.io/last-applied-configuration',
+    ].map((key) => [key, undefined]),
   );
   const { name } = cluster.metadata;
   const metadataOf = (object: HubObject): HubObject['metadata'] => ({
     name,
     labels: object.metadata.labels,
-    annotations: annotated(object, dropped).metadata.annotations,
+    annotations: withHubAnnotations(object, dropped).metadata.annotations,
   });
   const { managedClusterClientConfigs: _, ...spec } = cluster.spec;
   // Each hub sets the time of a taint itself.
   spec.taints &&= spec.taints.map(({ timeAdded: _time, ...taint }) => taint);
   return {
-    cluster: { ...HUB_KINDS.cluster, metadata: metadataOf(withFormerAnnotations(cluster)), spec },
+    cluster: { ...HUB_KINDS.cluster, metadata: metadataOf(withOriginalAnnotations(cluster)), spec },
     addonConfig: addonConfig && {
       ...HUB_KINDS.addonConfig,
       metadata: { ...metadataOf(addonConfig), namespace: name },

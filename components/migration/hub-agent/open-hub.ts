@@ -4,23 +4,23 @@ import type { Logger } from 'pino';
 import { SEED_BYTES } from '../../../api/core/signature.js';
 import { deriveHubIdentity, encryptForHub, type HubIdentity } from '../../../api/migration/hub-key.js';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
-import { Refused } from '../../../api/migration/voucher.js';
+import { MigrationRejectedError } from '../../../api/migration/voucher.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { ownNamespace } from '../../../kube/own-namespace.js';
-import { createErrorJudge } from '../shared/step-errors.js';
+import { createStepErrorClassifier } from '../shared/step-errors.js';
 import { readPublicKeys } from '../shared/options.js';
-import { watchChanges } from './changes.js';
-import type { AgentConfig } from './config.js';
-import type { Hub } from './hub.js';
+import { watchHubChanges } from './changes.js';
+import type { HubAgentConfig } from './config.js';
+import type { AgentHub } from './hub.js';
 
 /** The agent's Secret. `seed` is the private key, and `public` is the key that an administrator trusts. */
 const KEY_SECRET = 'drover-hub-agent';
 
 /** Builds the step dependencies for a real hub. Rejects if the hub is unreachable. */
-export async function openHub(
-  config: AgentConfig,
+export async function openAgentHub(
+  config: HubAgentConfig,
   { kube, log }: { kube: KubeClient; log: Logger },
-): Promise<Hub> {
+): Promise<AgentHub> {
   const namespace = await ownNamespace(config.namespace);
   return {
     name: config.hub ?? '',
@@ -28,8 +28,11 @@ export async function openHub(
     kube,
     identity: await loadIdentity(kube, namespace),
     encrypt: encryptForHub,
-    voucherKeys: () => readPublicKeys(config['voucher-keys']),
-    judge: createErrorJudge({ now: Date.now, isFinal: (error) => error instanceof Refused }),
+    tokenKeys: () => readPublicKeys(config['voucher-keys']),
+    classifyError: createStepErrorClassifier({
+      now: Date.now,
+      isFinal: (error) => error instanceof MigrationRejectedError,
+    }),
     clock: {
       now: () => performance.now(),
       after(ms, then) {
@@ -37,8 +40,8 @@ export async function openHub(
         return () => clearTimeout(timer);
       },
     },
-    onChange: watchChanges(kube, (error) => log.warn({ err: error }, 'watch failed; retrying')),
-    sightings: new LRUCache<string, string>({ max: 20_000 }),
+    onChange: watchHubChanges(kube, (error) => log.warn({ err: error }, 'watch failed; retrying')),
+    observations: new LRUCache<string, string>({ max: 20_000 }),
   };
 }
 

@@ -1,10 +1,10 @@
 import { GROUP } from '../../../api/core/group.js';
-import { holderOf, type HubObject } from '../../../api/migration/hub-kinds.js';
-import { MARK } from '../../../api/migration/names.js';
-import { Refused } from '../../../api/migration/voucher.js';
+import { ownerMigrationUid, type HubObject } from '../../../api/migration/hub-kinds.js';
+import { MIGRATION_MARK } from '../../../api/migration/names.js';
+import { MigrationRejectedError } from '../../../api/migration/voucher.js';
 import { keyOf } from '../../../kube/client.js';
 import { describeKey } from '../../../kube/object.js';
-import { annotated, type StepContext } from './hub.js';
+import { withHubAnnotations, type HubStepContext } from './hub.js';
 
 /**
  * Orders migrations that compete for one name, because a finished migration's task can be replayed while its credential
@@ -19,20 +19,23 @@ const ISSUED_AT = `${GROUP}/issued-at`;
  *
  * @throws MigrationRejectedError if the existing object was not created by a migration, or belongs to a later one
  */
-export async function putOwnObject(
-  { kube, run, name, signal, issuedAt }: StepContext,
+export async function upsertOwnedObject(
+  { kube, run, name, signal, issuedAt }: HubStepContext,
   object: HubObject,
 ): Promise<HubObject> {
-  const marks = { [MARK]: run.uid, [ISSUED_AT]: issuedAt?.toString() };
-  const wanted = annotated(object, marks);
+  const marks = { [MIGRATION_MARK]: run.uid, [ISSUED_AT]: issuedAt?.toString() };
+  const desired = withHubAnnotations(object, marks);
   const found = await kube.get<HubObject>(keyOf(object));
   signal.throwIfAborted();
-  if (found === undefined) return kube.create(wanted);
-  if (holderOf(found) === undefined)
-    throw new Refused(
+  if (found === undefined) return kube.create(desired);
+  if (ownerMigrationUid(found) === undefined)
+    throw new MigrationRejectedError(
       `${describeKey(keyOf(object))} exists on ${name} but was not created by a migration; delete it if it is not needed`,
     );
-  if (holderOf(found) !== run.uid && Number(found.metadata.annotations?.[ISSUED_AT]) > (issuedAt ?? Infinity))
-    throw new Refused(`${describeKey(keyOf(object))} on ${name} belongs to a later migration`);
-  return kube.replace({ ...wanted, metadata: annotated(found, marks).metadata });
+  if (
+    ownerMigrationUid(found) !== run.uid &&
+    Number(found.metadata.annotations?.[ISSUED_AT]) > (issuedAt ?? Infinity)
+  )
+    throw new MigrationRejectedError(`${describeKey(keyOf(object))} on ${name} belongs to a later migration`);
+  return kube.replace({ ...desired, metadata: withHubAnnotations(found, marks).metadata });
 }

@@ -1,11 +1,11 @@
 import { signingKeyOf } from '../../../api/migration/hub-key.js';
 import {
-  makeStatement,
-  readStatement,
-  type Statement,
-  type Statements,
+  signStatement,
+  verifyStatement,
+  type SignedStatement,
+  type StatementContents,
 } from '../../../api/migration/voucher.js';
-import type { TaskContext } from './hub.js';
+import type { HubTaskContext } from './hub.js';
 
 /**
  * A signed token outlives its run. A recent statement from the global hub is therefore also required to claim a
@@ -22,35 +22,35 @@ const AUTHORS = {
   accepted: 'source',
   back: 'source',
   proven: 'target',
-} as const satisfies Record<keyof Statements, string>;
+} as const satisfies Record<keyof StatementContents, string>;
 
 /**
  * Signs a statement as this hub.
  *
  * @param at the time at which the statement was true, by the API server's clock
  */
-export const state = <K extends keyof Statements>(
-  { identity, run, kube }: TaskContext,
+export const signHubStatement = <K extends keyof StatementContents>(
+  { identity, run, kube }: HubTaskContext,
   kind: K,
-  content: Statements[K],
+  content: StatementContents[K],
   at = kube.now(),
-): Statement<K> => makeStatement(kind, content, { signer: identity.signer, run, now: at });
+): SignedStatement<K> => signStatement(kind, content, { signer: identity.signer, run, now: at });
 
 /**
  * Verifies a statement and returns its content.
  *
  * @throws MigrationRejectedError unless the expected party signed it for this run
  */
-export function verified<K extends keyof Statements>(
-  context: TaskContext,
+export function verifyTaskStatement<K extends keyof StatementContents>(
+  context: HubTaskContext,
   kind: K,
-  statement: Statement<K>,
-): Statements[K] {
+  statement: SignedStatement<K>,
+): StatementContents[K] {
   const { run } = context;
   const author: 'global' | 'source' | 'target' = AUTHORS[kind];
-  const content = readStatement(kind, statement, {
+  const content = verifyStatement(kind, statement, {
     run,
-    publicKeys: author === 'global' ? context.voucherKeys() : [signingKeyOf(run.keys[author])],
+    publicKeys: author === 'global' ? context.tokenKeys() : [signingKeyOf(run.keys[author])],
   });
   if (author === 'global' && context.kube.now() - statement.value.at > MAX_AGE_MS)
     throw new Error(`the statement "${kind}" is too old; if this persists, compare the clocks of the hubs`);

@@ -1,20 +1,20 @@
 /** Options shared by the hub agent and the gateway. */
 import { readFileSync } from 'node:fs';
 import { group, optional } from '../../../runtime/options/option.js';
-import { KEYS, probes } from '../../../runtime/options/shared.js';
+import { KEYS, probeOptions } from '../../../runtime/options/shared.js';
 import { matching, path } from '../../../runtime/options/types.js';
 
-const { 'metrics-exemplars': _exemplars, 'profile-port': _profiles, ...plainProbes } = probes('none');
+const { 'metrics-exemplars': _exemplars, 'profile-port': _profiles, ...plainProbes } = probeOptions('none');
 
-export const SATELLITE_PROBES = group('Probes, metrics and log', plainProbes);
+export const REMOTE_COMPONENT_PROBES = group('Probes, metrics and log', plainProbes);
 
 /** Identifies the global hub whose Temporal tasks the component handles. */
-export const GLOBAL_LINK = group('The global hub', {
+export const GLOBAL_HUB_OPTIONS = group('The global hub', {
   global: optional(matching('id', 'eight hexadecimal digits', /^[0-9a-f]{8}$/), {
-    means: 'ID of the global hub, as printed by "drover migration agents key"',
+    description: 'ID of the global hub, as printed by "drover migration agents key"',
   }),
   'voucher-keys': optional(path, {
-    means: "file with the global hub's public keys, separated by spaces; reread for each task",
+    description: "file with the global hub's public keys, separated by spaces; reread for each task",
     see: 'hub-migration/overview.md',
   }),
   'encryption-keys': KEYS['encryption-keys'],

@@ -2,40 +2,40 @@
 import type { DataConverter } from '@temporalio/common';
 import { Worker, type NativeConnection } from '@temporalio/worker';
 import { createDataConverter } from '../../../runtime/encryption/data-converter.js';
-import type { ProgramContext } from '../../../runtime/run-program.js';
+import type { ComponentContext } from '../../../runtime/run-program.js';
 import { runWorkers } from '../../../runtime/run-worker.js';
-import type { Satellite } from './satellite.js';
+import type { RemoteComponent } from './satellite.js';
 import { connectToTemporal } from '../../../runtime/temporal/connect.js';
 
 /** The settings shared by Temporal clients and workers. */
-export interface TemporalLink {
+export interface RemoteTemporalConnection {
   connection: NativeConnection;
   namespace: string;
   dataConverter: DataConverter;
 }
 
 /** The limit applies to each task queue. */
-const SLOTS = 200;
+const MAX_CONCURRENT_ACTIVITIES = 200;
 
 /** Connects to Temporal, waiting until it is available. */
-export async function connectSatellite(
-  satellite: Satellite,
-  { config, log }: ProgramContext<{ 'encryption-keys': string | undefined }>,
-): Promise<TemporalLink> {
+export async function connectRemoteComponent(
+  component: RemoteComponent,
+  { config, log }: ComponentContext<{ 'encryption-keys': string | undefined }>,
+): Promise<RemoteTemporalConnection> {
   const dataConverter = await createDataConverter({
     keys: config['encryption-keys'],
     onFault: (error) =>
       log.error({ err: error }, 'cannot reload the encryption keys; continuing with the previous ones'),
   });
-  const { connection, namespace } = await satellite.waitFor('Temporal', connectToTemporal);
+  const { connection, namespace } = await component.waitFor('Temporal', connectToTemporal);
   return { connection, namespace, dataConverter };
 }
 
 /** Marks the component ready and handles tasks until it is asked to stop. */
 export async function serveActivities(
-  satellite: Satellite,
+  component: RemoteComponent,
   options: {
-    temporal: TemporalLink;
+    temporal: RemoteTemporalConnection;
     queues: readonly string[];
     activities: object;
     stopped: () => Promise<void>;
@@ -48,7 +48,7 @@ export async function serveActivities(
         ...temporal,
         taskQueue,
         activities,
-        maxConcurrentActivityTaskExecutions: SLOTS,
+        maxConcurrentActivityTaskExecutions: MAX_CONCURRENT_ACTIVITIES,
         maxHeartbeatThrottleInterval: '1s',
         shutdownGraceTime: '2s',
         shutdownForceTime: '10s',
@@ -58,6 +58,6 @@ export async function serveActivities(
   void stopped().then(() => {
     for (const worker of workers) if (worker.getState() === 'RUNNING') worker.shutdown();
   });
-  satellite.ready();
+  component.ready();
   await runWorkers(workers);
 }

@@ -6,18 +6,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { errorMessage } from '../../../api/core/errors.js';
 import { serveHealth } from '../../../runtime/health-server.js';
-import { installSdk } from '../../../runtime/install-sdk.js';
+import { installTemporalRuntime } from '../../../runtime/install-sdk.js';
 import {
-  createProgramMetrics,
-  type ProgramMetrics,
-  type SatelliteName,
+  createComponentMetrics,
+  type ComponentMetrics,
+  type RemoteComponentName,
 } from '../../../runtime/program-metrics.js';
 import { openSdkMetrics } from '../../../runtime/sdk-metrics.js';
 
-export interface Satellite {
-  metrics: ProgramMetrics;
+export interface RemoteComponent {
+  metrics: ComponentMetrics;
   /** Retries `open` until it succeeds. Meanwhile, the log and `/readyz` report what the component is waiting for. */
-  waitFor<T>(what: string, open: () => Promise<T>): Promise<T>;
+  waitFor<T>(dependency: string, open: () => Promise<T>): Promise<T>;
   /** Makes `/readyz` succeed from now on. */
   ready(): void;
 }
@@ -25,8 +25,8 @@ export interface Satellite {
 const RETRY_MS = 2000;
 
 /** Initializes the Temporal SDK, and serves probes and metrics until the process exits. */
-export async function openSatellite(
-  program: SatelliteName,
+export async function startRemoteComponent(
+  program: RemoteComponentName,
   {
     config,
     log,
@@ -34,11 +34,11 @@ export async function openSatellite(
     config: { 'health-host': string } & Record<'health-port' | 'metrics-port', number | undefined>;
     log: Logger;
   },
-): Promise<Satellite> {
+): Promise<RemoteComponent> {
   const sdk = await openSdkMetrics();
-  installSdk(log, { about: () => ({}), metrics: sdk.exporter });
+  installTemporalRuntime(log, { about: () => ({}), metrics: sdk.exporter });
   let missing = ['starting'];
-  const metrics = createProgramMetrics({ program, isReady: () => missing.length === 0, sdk });
+  const metrics = createComponentMetrics({ program, isReady: () => missing.length === 0, sdk });
   await serveHealth({
     host: config['health-host'],
     ports: [config['health-port'], config['metrics-port']].filter((port) => port !== undefined),
@@ -47,12 +47,12 @@ export async function openSatellite(
   });
   return {
     metrics,
-    async waitFor(what, open) {
+    async waitFor(dependency, open) {
       for (;;) {
         try {
           return await open();
         } catch (error) {
-          const problem = `waiting for ${what}: ${errorMessage(error)}`;
+          const problem = `waiting for ${dependency}: ${errorMessage(error)}`;
           if (problem !== missing[0]) log.warn(problem);
           missing = [problem];
           await sleep(RETRY_MS);

@@ -2,7 +2,7 @@ import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 
 /** One attempt of a step. */
-export interface StepAttempt {
+export interface HubStepAttempt {
   /** The workflow that scheduled the step, as reported by Temporal. */
   workflowId: string;
   /** Aborts on cancellation, and when Temporal has abandoned the attempt. */
@@ -17,9 +17,9 @@ const HEARTBEAT_MS = 1000;
  *
  * @param classifyError decides which message is safe to show, and whether a retry can help
  */
-export function stepActivity<Input, Output>(
-  step: (input: Input, attempt: StepAttempt) => Promise<Output>,
-  judge: (error: unknown, key: string) => { isFinal: boolean; message: string },
+export function createStepActivity<Input, Output>(
+  step: (input: Input, attempt: HubStepAttempt) => Promise<Output>,
+  classifyError: (error: unknown, key: string) => { isFinal: boolean; message: string },
 ): (input: Input) => Promise<Output> {
   return async (input) => {
     const context = Context.current();
@@ -30,23 +30,23 @@ export function stepActivity<Input, Output>(
     const workflowId = info.workflowExecution?.workflowId ?? '';
     // A process that was frozen or disconnected from Temporal is not notified that its attempt has ended, so it must
     // detect that itself.
-    let beatAt = performance.now();
+    let lastHeartbeatAt = performance.now();
     const endsAt =
-      beatAt +
+      lastHeartbeatAt +
       (info.scheduleToCloseTimeoutMs || Infinity) -
       (info.currentAttemptScheduledTimestampMs - info.scheduledTimestampMs);
     const heartbeats = setInterval(() => {
       const now = performance.now();
-      if (now > endsAt || now - beatAt > (info.heartbeatTimeoutMs || Infinity))
+      if (now > endsAt || now - lastHeartbeatAt > (info.heartbeatTimeoutMs || Infinity))
         stop.abort(new Error('the attempt has timed out'));
-      beatAt = now;
+      lastHeartbeatAt = now;
       context.heartbeat();
     }, HEARTBEAT_MS);
     try {
       return await step(input, { workflowId, signal });
     } catch (error) {
       signal.throwIfAborted();
-      const { isFinal, message } = judge(error, `${workflowId} ${info.activityType}`);
+      const { isFinal, message } = classifyError(error, `${workflowId} ${info.activityType}`);
       throw ApplicationFailure.create({
         message,
         type: isFinal ? 'Refused' : 'Unavailable',

@@ -3,13 +3,13 @@ import { LRUCache } from 'lru-cache';
 import { errorMessage } from '../../../api/core/errors.js';
 import { KubeError } from '../../../kube/error.js';
 
-export interface StepError {
+export interface StepErrorClassification {
   isFinal: boolean;
   message: string;
 }
 
 /** @param key identifies the operation, so that repeated denials of it are recognized */
-export type JudgeError = (error: unknown, key: string) => StepError;
+export type StepErrorClassifier = (error: unknown, key: string) => StepErrorClassification;
 
 /**
  * New permissions take a moment to propagate. A denial is final only after it has lasted this long, over at least three
@@ -23,10 +23,10 @@ export const isKindMissing = (error: unknown): boolean =>
   error instanceof KubeError && error.reason === 'KindNotFound';
 
 /** @param options.isFinal decides which of the caller's own errors are final */
-export function createErrorJudge(options: {
+export function createStepErrorClassifier(options: {
   now: () => number;
   isFinal: (error: unknown) => boolean;
-}): JudgeError {
+}): StepErrorClassifier {
   const denials = new LRUCache<string, { since: number; count: number }>({ max: 10_000 });
   return (error, key) => {
     const message = errorMessage(error);

@@ -4,10 +4,10 @@ import type { KubeClient } from '../../../kube/client.js';
 import { isAlreadyExists } from '../../../kube/error.js';
 
 /** The Secret with the keys that sign migration tokens. The `current` entry signs, and every entry verifies. */
-export const VOUCHER_SECRET = 'drover-voucher';
+export const TOKEN_KEYS_SECRET = 'drover-voucher';
 
 /** The keys that an installation uses to authorize work done by remote components. */
-export interface VoucherKeys {
+export interface MigrationTokenKeys {
   signer: Signer;
   publicKeys: string[];
 }
@@ -18,25 +18,25 @@ export interface VoucherKeys {
  * @param options.create creates the first key if the Secret does not exist
  * @throws Error if the Secret is missing or has no `current` entry
  */
-export async function readVoucherKeys(
+export async function readMigrationTokenKeys(
   kube: Pick<KubeClient, 'get' | 'create'>,
   options: { namespace: string; create?: boolean },
-): Promise<VoucherKeys> {
+): Promise<MigrationTokenKeys> {
   const { namespace } = options;
   const type = { apiVersion: 'v1', kind: 'Secret' };
-  const metadata = { namespace, name: VOUCHER_SECRET };
+  const metadata = { namespace, name: TOKEN_KEYS_SECRET };
   const secret = await kube.get<{ data?: Record<string, string> }>({ ...type, ...metadata });
   if (secret === undefined && options.create === true) {
     const data = { current: randomBytes(SEED_BYTES).toString('base64') };
     await kube.create({ ...type, metadata, data }).catch((error: unknown) => {
       if (!isAlreadyExists(error)) throw error;
     });
-    return readVoucherKeys(kube, { namespace });
+    return readMigrationTokenKeys(kube, { namespace });
   }
   const { current, ...others } = secret?.data ?? {};
   if (current === undefined)
     throw new Error(
-      `Secret ${namespace}/${VOUCHER_SECRET} is missing or has no "current" entry; a bridge that serves migrations creates it`,
+      `Secret ${namespace}/${TOKEN_KEYS_SECRET} is missing or has no "current" entry; a bridge that serves migrations creates it`,
     );
   const signerOf = (entry: string): Signer => createSigner(Buffer.from(entry, 'base64'));
   const signer = signerOf(current);

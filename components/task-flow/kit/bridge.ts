@@ -4,28 +4,28 @@ import { Worker } from '@temporalio/worker';
 import type { FlowObject } from '../../../api/task-flow/kind.js';
 import type { RescueObject } from '../../../api/task-flow/rescue.js';
 import { readTemporalIdentity } from '../../../client/runs/temporal-identity.js';
-import { createAccess } from '../../../crd-bridge/core/access.js';
+import { createAccessChecker } from '../../../crd-bridge/core/access.js';
 import { createCaches } from '../../../crd-bridge/core/caches.js';
-import type { CacheMaker } from '../../../crd-bridge/core/caches.js';
+import type { CacheFactory } from '../../../crd-bridge/core/caches.js';
 import { createEventRecorder } from '../../../crd-bridge/core/events.js';
 import { createGate } from '../../../crd-bridge/core/gate.js';
-import { createMetrics } from '../../../crd-bridge/core/metrics.js';
+import { createBridgeMetrics } from '../../../crd-bridge/core/metrics.js';
 import type { BridgeMetrics } from '../../../crd-bridge/core/metrics.js';
 import { createKeyedMutex } from '../../../crd-bridge/core/mutex.js';
-import { createRowQueue } from '../../../crd-bridge/core/row-queue.js';
-import { signsOfLife } from '../../../runtime/signs-of-life.js';
+import { createControllerQueue } from '../../../crd-bridge/core/row-queue.js';
+import { heartbeatInterceptor } from '../../../runtime/signs-of-life.js';
 import { createStatusWriter } from '../../../crd-bridge/core/status-writer.js';
-import { createBridgeActivity } from '../../../crd-bridge/task-flow/activity.js';
-import type { FlowBridge, Served } from '../../../crd-bridge/task-flow/parts.js';
-import { rescueWork } from '../../../crd-bridge/task-flow/rescue.js';
-import { flowRules, flowWebhooks, installationName } from '../../../crd-bridge/task-flow/review.js';
-import { flowWork } from '../../../crd-bridge/task-flow/row.js';
+import { createFlowBridgeActivity } from '../../../crd-bridge/task-flow/activity.js';
+import type { FlowBridge, ServedKind } from '../../../crd-bridge/task-flow/parts.js';
+import { createRescueController } from '../../../crd-bridge/task-flow/rescue.js';
+import { flowRules, flowWebhooks, operatorInstallationName } from '../../../crd-bridge/task-flow/review.js';
+import { createFlowController } from '../../../crd-bridge/task-flow/row.js';
 import { setUpWebhook } from '../../../crd-bridge/webhook/setup.js';
 import type { AdmissionWebhook } from '../../../crd-bridge/webhook/webhook.js';
 import { runWorker } from '../../../runtime/run-worker.js';
 import { bridgeQueue, operatorQueue } from '../../../workflows/task-flow/contract.js';
-import { workerOptions } from './half.js';
-import type { Half, HalfParts } from './half.js';
+import { operatorWorkerOptions } from './half.js';
+import type { OperatorComponent, OperatorDependencies } from './half.js';
 
 const CACHE_CHECK_MS = 600_000;
 const GATE_MS = 2000;
@@ -34,33 +34,36 @@ const GATE_MS = 2000;
  * Starts the operator's bridge, which watches objects, keeps their workflows running, writes their status and serves
  * admission webhooks.
  */
-export async function startBridge(parts: HalfParts): Promise<Half> {
+export async function startOperatorBridge(parts: OperatorDependencies): Promise<OperatorComponent> {
   const { cluster, config, kube, log, operator } = parts;
   const stopping = new AbortController();
   const { signal } = stopping;
   setMaxListeners(0, signal);
-  const metrics = createMetrics(parts.registry);
+  const metrics = createBridgeMetrics(parts.registry);
   const caches = createCaches({ kube, log, checkMs: CACHE_CHECK_MS, metrics: metrics.caches });
-  const bridge = assemble(parts, caches.cache, metrics);
+  const bridge = assembleBridge(parts, caches.cache, metrics);
   const { gate, mutex } = bridge;
-  const rows = [
-    ...[...bridge.served].map(([kind, served]) => ({ kind, work: flowWork(bridge, served) })),
-    { kind: operator.rescue.kind, work: rescueWork(bridge) },
-  ].map(({ kind, work }) => ({ work, queue: createRowQueue(kind, work, { config, log, metrics, mutex }) }));
+  const controllers = [
+    ...[...bridge.served].map(([kind, served]) => ({ kind, work: createFlowController(bridge, served) })),
+    { kind: operator.rescue.kind, work: createRescueController(bridge) },
+  ].map(({ kind, work }) => ({
+    work,
+    queue: createControllerQueue(kind, work, { config, log, metrics, mutex }),
+  }));
   const worker = await Worker.create({
-    ...workerOptions(parts),
+    ...operatorWorkerOptions(parts),
     taskQueue: bridgeQueue(operatorQueue(cluster, operator.name)),
-    activities: { default: createBridgeActivity(bridge) },
-    interceptors: { activity: [signsOfLife] },
+    activities: { default: createFlowBridgeActivity(bridge) },
+    interceptors: { activity: [heartbeatInterceptor] },
   });
   gate.onOpen(() => {
-    for (const { work, queue } of rows) for (const key of work.due()) queue.add(key);
+    for (const { work, queue } of controllers) for (const key of work.resyncKeys()) queue.add(key);
   });
   const watching = Promise.all([caches.run(signal), gate.run(signal)]);
   let webhook: AdmissionWebhook | undefined;
   const done = Promise.all([caches.whenSynced(), gate.whenOpen()]).then(async () => {
     if (signal.aborted) return;
-    for (const { work, queue } of rows) for (const wake of work.wakes) wake.connect(queue);
+    for (const { work, queue } of controllers) for (const handler of work.watches) handler.connect(queue);
     webhook = await serveAdmission(parts, metrics);
     await runWorker(worker);
   });
@@ -78,7 +81,7 @@ export async function startBridge(parts: HalfParts): Promise<Half> {
         worker.shutdown();
         await done;
       }
-      await Promise.all(rows.map(({ queue }) => queue.stop()));
+      await Promise.all(controllers.map(({ queue }) => queue.stop()));
       await bridge.events.flush();
       stopping.abort();
       await Promise.all([watching, webhook?.stop()]);
@@ -86,11 +89,15 @@ export async function startBridge(parts: HalfParts): Promise<Half> {
   };
 }
 
-function assemble(parts: HalfParts, cache: CacheMaker, { onWrite }: BridgeMetrics): FlowBridge {
+function assembleBridge(
+  parts: OperatorDependencies,
+  cache: CacheFactory,
+  { onWrite }: BridgeMetrics,
+): FlowBridge {
   const { config, guard, kube, log, operator, temporal } = parts;
-  const served = operator.definitions.map((definition): [string, Served] => [
+  const served = operator.definitions.map((definition): [string, ServedKind] => [
     definition.kind.kind,
-    { definition, cache: cache<FlowObject>(definition.kind), known: new Map() },
+    { definition, cache: cache<FlowObject>(definition.kind), statusDigests: new Map() },
   ]);
   return {
     ...parts,
@@ -100,22 +107,22 @@ function assemble(parts: HalfParts, cache: CacheMaker, { onWrite }: BridgeMetric
     events: createEventRecorder({
       kube,
       onWrite,
-      controller: installationName(operator),
+      controller: operatorInstallationName(operator),
       instance: hostname(),
       onError: (err) => log.warn({ err }, 'could not write an event'),
     }),
-    gate: createGate({ look: guard.rival, openMs: GATE_MS, closedMs: GATE_MS, log }),
+    gate: createGate({ check: guard.checkReplacedController, openMs: GATE_MS, closedMs: GATE_MS, log }),
     mutex: createKeyedMutex(),
     writer: createStatusWriter(kube, onWrite),
-    where: () => readTemporalIdentity(temporal.connection.workflowService, temporal.namespace),
+    readIdentity: () => readTemporalIdentity(temporal.connection.workflowService, temporal.namespace),
     silenceMs: config.silence,
     hasAdmission: config['webhook-port'] !== undefined,
-    takesSignals: config['unsealed-steering'] === 'All',
+    acceptsSignalVerbs: config['unsealed-steering'] === 'All',
   };
 }
 
 const serveAdmission = (
-  { config, kube, log, operator, tracing }: HalfParts,
+  { config, kube, log, operator, tracing }: OperatorDependencies,
   metrics: BridgeMetrics,
 ): Promise<AdmissionWebhook | undefined> =>
   setUpWebhook(config, {
@@ -124,7 +131,7 @@ const serveAdmission = (
     metrics,
     tracing,
     kinds: [],
-    rules: () => flowRules(operator, createAccess(kube)),
-    secret: `${installationName(operator)}-tls`,
+    rules: () => flowRules(operator, createAccessChecker(kube)),
+    secret: `${operatorInstallationName(operator)}-tls`,
     configurations: (options) => flowWebhooks(operator, options),
   });

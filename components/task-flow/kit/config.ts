@@ -1,43 +1,44 @@
 /** The settings of an operator. */
 import type { Operator } from '../../../api/task-flow/operator.js';
 import { durationIn, WEBHOOK } from '../../../crd-bridge/config.js';
-import { installationName } from '../../../crd-bridge/task-flow/review.js';
+import { operatorInstallationName } from '../../../crd-bridge/task-flow/review.js';
 import { group, optional, setting } from '../../../runtime/options/option.js';
-import type { OptionValues, Program } from '../../../runtime/options/option.js';
-import { INSTALLATION, KEYS, probes } from '../../../runtime/options/shared.js';
+import type { OptionValues, ComponentDefinition } from '../../../runtime/options/option.js';
+import { INSTALLATION, KEYS, probeOptions } from '../../../runtime/options/shared.js';
 import { count, oneOf, text } from '../../../runtime/options/types.js';
 
-const PROBES = probes('none');
+const PROBES = probeOptions('none');
 
 const OPTIONS = {
   kubeconfig: INSTALLATION.kubeconfig,
   namespace: INSTALLATION.namespace,
   ...group('Flows', {
     only: optional(oneOf('bridge', 'worker'), {
-      means: 'run only one component, so that each can have its own ServiceAccount',
+      description: 'run only one component, so that each can have its own ServiceAccount',
       otherwise: 'both',
     }),
     concurrency: setting(count(), '64', {
-      means: 'maximum number of concurrent tasks; the same number of read-only checks can run in addition',
+      description:
+        'maximum number of concurrent tasks; the same number of read-only checks can run in addition',
     }),
     sweep: setting(durationIn({ min: 0 }), '30s', {
-      means: 'interval between checks of all idle objects; 0s disables them',
+      description: 'interval between checks of all idle objects; 0s disables them',
     }),
     backoff: setting(durationIn(), '1s', {
-      means: 'delay before the first retry of a flow; doubles up to 10m',
+      description: 'delay before the first retry of a flow; doubles up to 10m',
     }),
     'take-up-wait': setting(durationIn({ min: 0 }), '20s', {
-      means: 'how long a workflow that replaces another waits before its first task',
+      description: 'how long a workflow that replaces another waits before its first task',
     }),
     silence: setting(durationIn(), '2m', {
-      means: "interval between checks that an object's workflow is still running",
+      description: "interval between checks that an object's workflow is still running",
     }),
     'lease-namespace': optional(text, {
-      means: 'namespace of the Lease of the operator that this one replaces',
+      description: 'namespace of the Lease of the operator that this one replaces',
       otherwise: "the operator's default",
     }),
     'unsealed-steering': setting(oneOf('Stop', 'All'), 'Stop', {
-      means:
+      description:
         'what a Temporal signal without a rescue object may do: cancel a flow (Stop), or also retry, skip and reset (All)',
     }),
   }),
@@ -51,8 +52,8 @@ const OPTIONS = {
 export type OperatorConfig = OptionValues<typeof OPTIONS>;
 
 /** Describes the operator's command line: its name, summary and options. */
-export function programOf(operator: Operator): Program<typeof OPTIONS> {
-  const name = installationName(operator);
+export function describeOperatorProgram(operator: Operator): ComponentDefinition<typeof OPTIONS> {
+  const name = operatorInstallationName(operator);
   const service = `${name}:443`;
   return {
     name,

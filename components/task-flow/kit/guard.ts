@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Context } from '@temporalio/activity';
-import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
-import type { Guard } from '../../../api/task-flow/guard.js';
+import { parseEpochAnnotation } from '../../../api/core/epoch-annotation.js';
+import type { ActivityGuard } from '../../../api/task-flow/guard.js';
 import type { FlowObject } from '../../../api/task-flow/kind.js';
 import { isAbandoned } from '../../../api/task-flow/marks.js';
 import { TaskError } from '../../../api/task-flow/outcomes.js';
-import { createFirstRuns } from '../../../runtime/first-runs.js';
+import { createFirstRunIdResolver } from '../../../runtime/first-runs.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
-import type { HalfParts } from './half.js';
+import type { OperatorDependencies } from './half.js';
 
 /**
  * Delays between reads, in milliseconds. A workflow's first call can arrive before the annotation that names it is
@@ -19,19 +19,19 @@ const ANNOTATION_WAITS = [0, 50, 200];
 const MAX_FENCE_MS = 4000;
 const MAX_LEASE_AGE_MS = 5000;
 
-export function createGuard(
+export function createActivityGuard(
   {
     kube,
     operator,
     temporal: { client },
     workflows,
-  }: Pick<HalfParts, 'kube' | 'operator' | 'workflows'> & {
-    temporal: Pick<HalfParts['temporal'], 'client'>;
+  }: Pick<OperatorDependencies, 'kube' | 'operator' | 'workflows'> & {
+    temporal: Pick<OperatorDependencies['temporal'], 'client'>;
   },
   leaseNamespace?: string,
-): Guard {
+): ActivityGuard {
   const lease = operator.replaces?.lease;
-  const firstRunOf = createFirstRuns(workflows);
+  const firstRunOf = createFirstRunIdResolver(workflows);
   return {
     async admit(kind, { namespace, name, uid }) {
       const caller = Context.current().info.workflowExecution;
@@ -46,7 +46,7 @@ export function createGuard(
         });
         if (object === undefined || object.metadata.uid !== uid || isAbandoned(kind, object))
           return { kind: 'gone' };
-        const recorded = annotatedEpoch(object.metadata);
+        const recorded = parseEpochAnnotation(object.metadata);
         if (recorded?.workflowId !== caller.workflowId) continue;
         if (recorded.firstRunId === caller.runId || recorded.firstRunId === (await firstRunOf(caller)))
           return { kind: 'own', object };
@@ -69,7 +69,10 @@ export function createGuard(
           'Temporal did not confirm that this attempt is still current',
         );
     },
-    rival: createRival(kube, lease && { ...lease, namespace: leaseNamespace ?? lease.namespace }),
+    checkReplacedController: createReplacedControllerCheck(
+      kube,
+      lease && { ...lease, namespace: leaseNamespace ?? lease.namespace },
+    ),
   };
 }
 
@@ -78,10 +81,10 @@ interface Lease extends KubeObject {
 }
 
 /** Reads one Lease in one namespace. Anyone who can write that Lease can stop the operator. */
-function createRival(
+function createReplacedControllerCheck(
   kube: KubeClient,
   lease: { namespace: string; name: string } | undefined,
-): Guard['rival'] {
+): ActivityGuard['checkReplacedController'] {
   let last = { at: -Infinity, isHeld: false };
   return async () => {
     if (lease === undefined) return undefined;

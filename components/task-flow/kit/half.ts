@@ -1,7 +1,7 @@
 import type { WorkerOptions } from '@temporalio/worker';
 import type { Logger } from 'pino';
 import type { Registry } from 'prom-client';
-import type { Guard } from '../../../api/task-flow/guard.js';
+import type { ActivityGuard } from '../../../api/task-flow/guard.js';
 import type { Operator } from '../../../api/task-flow/operator.js';
 import type { Workflows } from '../../../client/runs/workflows.js';
 import type { TemporalLink } from '../../../crd-bridge/temporal.js';
@@ -10,21 +10,21 @@ import type { Tracing } from '../../../runtime/tracing/tracing.js';
 import type { OperatorConfig } from './config.js';
 
 /** Dependencies shared by an operator's bridge and worker. */
-export interface HalfParts {
+export interface OperatorDependencies {
   operator: Operator;
   config: OperatorConfig;
   cluster: string;
   kube: KubeClient;
   temporal: TemporalLink;
   workflows: Workflows;
-  guard: Guard;
+  guard: ActivityGuard;
   log: Logger;
   registry: Registry;
   tracing: Tracing;
 }
 
 /** A running bridge or worker. */
-export interface Half {
+export interface OperatorComponent {
   /** Returns the reasons why the component is not ready. */
   notReady(): string[];
   /** Rejects if the component fails. */
@@ -33,10 +33,10 @@ export interface Half {
 }
 
 /** Options shared by all Temporal workers in an operator. */
-export const workerOptions = ({
+export const operatorWorkerOptions = ({
   config,
   temporal: { connection, namespace, dataConverter },
-}: HalfParts): Omit<WorkerOptions, 'taskQueue'> => ({
+}: OperatorDependencies): Omit<WorkerOptions, 'taskQueue'> => ({
   connection,
   namespace,
   dataConverter,

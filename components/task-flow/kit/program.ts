@@ -7,34 +7,34 @@ import { loadKubeConfig } from '../../../kube/config.js';
 import { createKubeClient } from '../../../kube/kubeconfig-client.js';
 import { createDataConverter } from '../../../runtime/encryption/data-converter.js';
 import { serveHealth } from '../../../runtime/health-server.js';
-import { installSdk } from '../../../runtime/install-sdk.js';
-import { createProgramMetrics } from '../../../runtime/program-metrics.js';
-import { runProgram } from '../../../runtime/run-program.js';
-import type { ProgramContext } from '../../../runtime/run-program.js';
-import { startBridge } from './bridge.js';
-import { programOf } from './config.js';
+import { installTemporalRuntime } from '../../../runtime/install-sdk.js';
+import { createComponentMetrics } from '../../../runtime/program-metrics.js';
+import { runComponent } from '../../../runtime/run-program.js';
+import type { ComponentContext } from '../../../runtime/run-program.js';
+import { startOperatorBridge } from './bridge.js';
+import { describeOperatorProgram } from './config.js';
 import type { OperatorConfig } from './config.js';
-import { createGuard } from './guard.js';
-import type { Half } from './half.js';
-import { startWorker } from './worker.js';
+import { createActivityGuard } from './guard.js';
+import type { OperatorComponent } from './half.js';
+import { startOperatorWorker } from './worker.js';
 
 const TEMPORAL_CHECK_MS = 10_000;
 
 /** Reads the settings, runs the operator and exits the process. */
-export function runAsProgram(operator: Operator): Promise<void> {
-  const program = programOf(operator);
-  return runProgram({ program, component: program.name, run: (context) => run(operator, context) });
+export function runOperatorProcess(operator: Operator): Promise<void> {
+  const program = describeOperatorProgram(operator);
+  return runComponent({ program, component: program.name, run: (context) => run(operator, context) });
 }
 
 async function run(
   operator: Operator,
-  { config, log, stopped, tracing }: ProgramContext<OperatorConfig>,
+  { config, log, stopped, tracing }: ComponentContext<OperatorConfig>,
 ): Promise<void> {
-  installSdk(log);
-  let halves: Half[] = [];
-  let trouble = ['starting'];
-  const notReady = (): string[] => [...trouble, ...halves.flatMap((half) => half.notReady())];
-  const { onExchange, page, registry } = createProgramMetrics({
+  installTemporalRuntime(log);
+  let components: OperatorComponent[] = [];
+  let problems = ['starting'];
+  const notReady = (): string[] => [...problems, ...components.flatMap((component) => component.notReady())];
+  const { onExchange, page, registry } = createComponentMetrics({
     program: 'operator',
     isReady: () => notReady().length === 0,
   });
@@ -66,24 +66,24 @@ async function run(
     tracing,
     workflows: createWorkflows(temporal.client),
   };
-  const parts = { ...connected, guard: createGuard(connected, config['lease-namespace']) };
-  const starts = { bridge: startBridge, worker: startWorker };
-  halves = await Promise.all(
+  const parts = { ...connected, guard: createActivityGuard(connected, config['lease-namespace']) };
+  const starts = { bridge: startOperatorBridge, worker: startOperatorWorker };
+  components = await Promise.all(
     (config.only === undefined ? Object.values(starts) : [starts[config.only]]).map((start) => start(parts)),
   );
-  trouble = [];
+  problems = [];
   const check = setInterval(() => {
-    temporal.look(TEMPORAL_CHECK_MS / 2).then(
-      () => (trouble = []),
-      (error: unknown) => (trouble = [`Temporal: ${String(error)}`]),
+    temporal.check(TEMPORAL_CHECK_MS / 2).then(
+      () => (problems = []),
+      (error: unknown) => (problems = [`Temporal: ${String(error)}`]),
     );
   }, TEMPORAL_CHECK_MS);
   log.info({ cluster, server: kube.server, only: config.only }, 'the operator has started');
   try {
-    await Promise.race([stopped(), ...halves.map(({ done }) => done)]);
+    await Promise.race([stopped(), ...components.map(({ done }) => done)]);
   } finally {
     clearInterval(check);
-    await Promise.allSettled(halves.map((half) => half.stop()));
+    await Promise.allSettled(components.map((component) => component.stop()));
     await probes.close();
   }
 }

@@ -7,6 +7,6 @@ import type { Operator } from '../../../api/task-flow/operator.js';
 export async function runOperator(operator: Operator): Promise<void> {
   // Imported lazily, so that code that only reads definitions, such as tests and the generator, does not load the
   // Temporal SDK.
-  const { runAsProgram } = await import('./program.js');
-  await runAsProgram(operator);
+  const { runOperatorProcess } = await import('./program.js');
+  await runOperatorProcess(operator);
 }

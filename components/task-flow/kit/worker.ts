@@ -1,30 +1,30 @@
 import { setMaxListeners } from 'node:events';
 import { Worker } from '@temporalio/worker';
 import { createFlowActivity } from '../../../activities/task-flow/activity.js';
-import { sweep } from '../../../activities/task-flow/sweep.js';
+import { sweepIdleObjects } from '../../../activities/task-flow/sweep.js';
 import type { SweepOptions } from '../../../activities/task-flow/sweep.js';
-import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
+import { parseEpochAnnotation } from '../../../api/core/epoch-annotation.js';
 import type { Peer } from '../../../api/task-flow/context.js';
 import { ownerLabelOf } from '../../../api/task-flow/operator.js';
-import { pause } from '../../../crd-bridge/core/pause.js';
+import { sleepUnlessAborted } from '../../../crd-bridge/core/pause.js';
 import { bundlePath } from '../../../runtime/bundle-path.js';
 import { runWorkers } from '../../../runtime/run-worker.js';
 import { readBundle } from '../../../worker/bundle.js';
 import { ENTITY_SIGNALS } from '../../../workflows/core/contract-entity.js';
 import { operatorQueue, waitsQueue } from '../../../workflows/task-flow/contract.js';
-import { workerOptions } from './half.js';
-import type { Half, HalfParts } from './half.js';
+import { operatorWorkerOptions } from './half.js';
+import type { OperatorComponent, OperatorDependencies } from './half.js';
 
 /** Starts the operator's worker, which runs the workflows, the functions of the definitions and the sweep. */
-export async function startWorker(parts: HalfParts): Promise<Half> {
+export async function startOperatorWorker(parts: OperatorDependencies): Promise<OperatorComponent> {
   const { cluster, config, operator, workflows } = parts;
   const options: SweepOptions = {
     ...parts,
     use: createPeers(operator.peers ?? []),
     ownerLabel: ownerLabelOf(operator),
     timing: { backoffMs: config.backoff, quietMs: config['take-up-wait'], now: () => parts.kube.now() },
-    async wake({ metadata }) {
-      const recorded = annotatedEpoch(metadata);
+    async sendRefresh({ metadata }) {
+      const recorded = parseEpochAnnotation(metadata);
       if (recorded !== undefined) await workflows.signal(recorded.workflowId, ENTITY_SIGNALS.look);
     },
   };
@@ -33,7 +33,7 @@ export async function startWorker(parts: HalfParts): Promise<Half> {
     stackFrames: 0,
   });
   const taskQueue = operatorQueue(cluster, operator.name);
-  const common = { ...workerOptions(parts), activities: { default: createFlowActivity(options) } };
+  const common = { ...operatorWorkerOptions(parts), activities: { default: createFlowActivity(options) } };
   const workers = await Promise.all([
     Worker.create({
       ...common,
@@ -47,7 +47,7 @@ export async function startWorker(parts: HalfParts): Promise<Half> {
   const stopping = new AbortController();
   const done = Promise.all([
     runWorkers(workers),
-    config.sweep > 0 ? keepSweeping(options, config.sweep, stopping.signal) : undefined,
+    config.sweep > 0 ? runSweepLoop(options, config.sweep, stopping.signal) : undefined,
   ]);
   return {
     done,
@@ -69,13 +69,13 @@ function createPeers(declared: readonly Peer<unknown>[]): SweepOptions['use'] {
   };
 }
 
-async function keepSweeping(options: SweepOptions, everyMs: number, signal: AbortSignal): Promise<void> {
+async function runSweepLoop(options: SweepOptions, everyMs: number, signal: AbortSignal): Promise<void> {
   setMaxListeners(0, signal);
   while (!signal.aborted) {
-    await sweep(options, signal).catch((error: unknown) => {
+    await sweepIdleObjects(options, signal).catch((error: unknown) => {
       if (!signal.aborted)
         options.log.warn({ err: error }, 'the sweep failed; retrying at the next interval');
     });
-    await pause(everyMs, signal);
+    await sleepUnlessAborted(everyMs, signal);
   }
 }

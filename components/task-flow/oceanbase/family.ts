@@ -4,11 +4,11 @@
  */
 import { failed, isGoing, pending } from 'drover/operator';
 import type { Look, ObjectOf, Pending, Resource, ResourceType } from 'drover/operator';
-import { connect } from './database/session.js';
+import { connectAsSysRoot } from './database/session.js';
 import type { Session } from './database/session.js';
 import type { PoolRow } from './database/statements.js';
 import { OBCluster } from './kinds/cluster.js';
-import type { OBServer, Template } from './kinds/cluster.js';
+import type { OBServer, ServerTemplate } from './kinds/cluster.js';
 import { API } from './kinds/shared.js';
 
 export const MAX_RETRY = 99;
@@ -22,7 +22,7 @@ export const FINALIZERS = {
 
 const INHERITED = ['mode', 'single-pvc', 'independent-pvc-lifecycle'] as const;
 
-export const annotationOf = (
+export const getOceanbaseAnnotation = (
   { metadata }: Resource,
   name:
     | (typeof INHERITED)[number]
@@ -33,7 +33,7 @@ export const annotationOf = (
 ): string | undefined => metadata.annotations?.[`${API.group}/${name}`];
 
 /** Returns the annotations that a cluster passes on to its zones and servers. */
-export const inheritedFrom = ({ metadata }: Resource): Record<string, string> =>
+export const inheritedAnnotations = ({ metadata }: Resource): Record<string, string> =>
   Object.fromEntries(
     Object.entries(metadata.annotations ?? {}).filter(([key]) =>
       INHERITED.some((name) => key === `${API.group}/${name}`),
@@ -44,18 +44,18 @@ export const inheritedFrom = ({ metadata }: Resource): Record<string, string> =>
 export const clusterNameOf = ({ metadata }: Resource): string => metadata.labels?.['ref-obcluster'] ?? '';
 
 /** Creates a session with the database that a zone, server or parameter belongs to. */
-export async function databaseOf(c: Look): Promise<Session> {
+export async function connectToOwnCluster(c: Look): Promise<Session> {
   const name = clusterNameOf(c.object);
   if (name === '')
     throw failed(
       'ClusterNotFound',
       'metadata.labels.ref-obcluster is missing; it must name an OBCluster in this namespace',
     );
-  return connect(c, name);
+  return connectAsSysRoot(c, name);
 }
 
 /** Lists the zones, servers or parameters of the same cluster that are not being deleted. */
-export const kinOf = async <T extends Resource>(c: Look, type: ResourceType<T>): Promise<T[]> =>
+export const listSiblings = async <T extends Resource>(c: Look, type: ResourceType<T>): Promise<T[]> =>
   (await c.list(type, { 'ref-obcluster': clusterNameOf(c.object) })).filter((one) => !isGoing(one));
 
 export const oldestFirst = (a: Resource, b: Resource): number =>
@@ -68,7 +68,7 @@ export const zoneInUse = ({ zone, name }: PoolRow): Pending =>
   });
 
 /** A watch that reconciles a zone, server or parameter when its cluster changes. */
-export const ownCluster = {
+export const ownClusterWatch = {
   type: OBCluster,
   concerns: (cluster: Resource, object: Resource): boolean => cluster.metadata.name === clusterNameOf(object),
 };
@@ -83,32 +83,37 @@ export async function isBeforeBootstrap(c: Look): Promise<boolean> {
 export async function isClusterGone(c: Look, name = clusterNameOf(c.object)): Promise<boolean> {
   const cluster = await c.get(OBCluster, name);
   // A protected cluster keeps serving after its deletion was requested.
-  return cluster === undefined || (isGoing(cluster) && annotationOf(cluster, 'ignore-deletion') !== 'true');
+  return (
+    cluster === undefined ||
+    (isGoing(cluster) && getOceanbaseAnnotation(cluster, 'ignore-deletion') !== 'true')
+  );
 }
 
 /** Whether a server counts toward its zone's replicas (F7.5). */
-export const isSound = (server: ObjectOf<typeof OBServer>): boolean =>
+export const isViableServer = (server: ObjectOf<typeof OBServer>): boolean =>
   !isGoing(server) && !['observer unrecoverable', 'Failed'].includes(server.status?.status ?? '');
 
 /** The address by which the database knows a server, taken from the server's status. */
-export const shownAddress = ({ status }: ObjectOf<typeof OBServer>): string =>
+export const serverAddress = ({ status }: ObjectOf<typeof OBServer>): string =>
   status?.serviceIp || status?.podIp || '';
 
 /** A server is replaced when its storage classes differ from the desired ones. */
-export const storageClassesOf = ({ storage }: Template): string =>
+export const storageClassesOf = ({ storage }: ServerTemplate): string =>
   [storage.dataStorage, storage.redoLogStorage, storage.logStorage]
     .map(({ storageClass }) => storageClass ?? '')
     .join();
 
 /** For `until`: whether all objects have one of the given statuses. With no statuses: whether no objects are left. */
-export function allAre(
+export function allHaveStatus(
   objects: readonly (Resource & { status?: { status?: string } })[],
   ...statuses: string[]
 ): true | Pending {
-  const late = objects.filter(({ status }) => !statuses.includes(status?.status ?? ''));
+  const waiting = objects.filter(({ status }) => !statuses.includes(status?.status ?? ''));
   return (
-    late.length === 0 ||
-    pending(late.map(({ metadata, status }) => `${metadata.name} is "${status?.status ?? 'new'}"`).join(', '))
+    waiting.length === 0 ||
+    pending(
+      waiting.map(({ metadata, status }) => `${metadata.name} is "${status?.status ?? 'new'}"`).join(', '),
+    )
   );
 }
 
@@ -116,4 +121,4 @@ export function allAre(
  * A no-op for an ob-operator task that is not supported here. The task keeps its position, so that a flow can be
  * resumed at it.
  */
-export const NOTHING_TO_DO = { run: (): Promise<void> => Promise.resolve() };
+export const NO_OP_TASK = { run: (): Promise<void> => Promise.resolve() };

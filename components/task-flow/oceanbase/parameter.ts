@@ -1,7 +1,14 @@
 import { builders, defineResource, pending, Secret } from 'drover/operator';
 import type { Look } from 'drover/operator';
-import { rowsOf } from './database/session.js';
-import { clusterNameOf, databaseOf, kinOf, MAX_RETRY, oldestFirst, ownCluster } from './family.js';
+import { listRows } from './database/session.js';
+import {
+  clusterNameOf,
+  connectToOwnCluster,
+  listSiblings,
+  MAX_RETRY,
+  oldestFirst,
+  ownClusterWatch,
+} from './family.js';
 import { OBParameter } from './kinds/cluster.js';
 
 const { task, flow } = builders(OBParameter);
@@ -12,7 +19,7 @@ const allHave = (rows: readonly { value: string }[], wanted: string): boolean =>
 const setParameter = task('set obparameter', {
   async run(c) {
     const { name, value } = c.spec.parameter;
-    const db = await databaseOf(c);
+    const db = await connectToOwnCluster(c);
     const rows = (await db.list('parameters')).filter((row) => row.name === name);
     if (!allHave(rows, value)) await db.run(c, 'set parameter', { name, value });
   },
@@ -22,8 +29,8 @@ const setParameter = task('set obparameter', {
  * Returns the name of another OBParameter that takes precedence for the same parameter: the one that the OBCluster
  * owns, otherwise the oldest.
  */
-async function rivalOf(c: Look<typeof OBParameter>): Promise<string | undefined> {
-  const all = (await kinOf(c, OBParameter)).filter(
+async function findConflictingParameter(c: Look<typeof OBParameter>): Promise<string | undefined> {
+  const all = (await listSiblings(c, OBParameter)).filter(
     ({ spec }) => spec.parameter.name === c.spec.parameter.name,
   );
   const first = all.find(({ metadata }) => metadata.ownerReferences?.length) ?? all.toSorted(oldestFirst)[0];
@@ -36,9 +43,9 @@ export const parameter = defineResource(OBParameter, {
   reads: [Secret],
   watch: [
     {
-      ...ownCluster,
+      ...ownClusterWatch,
       concerns: (cluster, object) =>
-        object.status?.status === 'pending ob' && ownCluster.concerns(cluster, object),
+        object.status?.status === 'pending ob' && ownClusterWatch.concerns(cluster, object),
     },
   ],
   lane: clusterNameOf,
@@ -56,9 +63,9 @@ export const parameter = defineResource(OBParameter, {
           ],
   },
   async observe(c) {
-    const all = await rowsOf(await databaseOf(c), 'parameters');
+    const all = await listRows(await connectToOwnCluster(c), 'parameters');
     const rows = all.filter(({ name }) => name === c.spec.parameter.name);
-    const rival = allHave(rows, c.spec.parameter.value) ? undefined : await rivalOf(c);
+    const rival = allHave(rows, c.spec.parameter.value) ? undefined : await findConflictingParameter(c);
     return { facts: { isBootstrapped: all.length > 0, rows, rival }, status: { parameter: rows } };
   },
   select({ status, spec, facts: { isBootstrapped, rows, rival } }) {

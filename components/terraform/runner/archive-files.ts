@@ -23,8 +23,8 @@ const KINDS: Partial<Record<Header['type'], ArchiveEntry['kind']>> = {
  */
 export async function unpackArchive(file: string, folder: string): Promise<{ leftOut: string[] } | Refusal> {
   const entries: ArchiveEntry[] = [];
-  const problem = await eachEntry(file, (header) => {
-    entries.push(entryOf(header));
+  const problem = await forEachEntry(file, (header) => {
+    entries.push(toArchiveEntry(header));
     return Promise.resolve();
   });
   if (problem !== undefined)
@@ -35,11 +35,11 @@ export async function unpackArchive(file: string, folder: string): Promise<{ lef
   const paths = new Map(content.entries.map(({ position, path }) => [position, path]));
   let position = -1;
   const links: ArchiveEntry[] = [];
-  await eachEntry(file, async (header, body) => {
+  await forEachEntry(file, async (header, body) => {
     position += 1;
     const path = paths.get(position);
     if (path === undefined) return;
-    const entry = { ...entryOf(header), path };
+    const entry = { ...toArchiveEntry(header), path };
     if (entry.kind === 'folder') await mkdir(join(folder, path), { recursive: true });
     else await mkdir(dirname(join(folder, path)), { recursive: true });
     if (entry.kind === 'file') await writeFile(join(folder, path), header.mode, body);
@@ -53,7 +53,7 @@ export async function unpackArchive(file: string, folder: string): Promise<{ lef
   return { leftOut: content.leftOut };
 }
 
-const entryOf = (header: Header): ArchiveEntry => ({
+const toArchiveEntry = (header: Header): ArchiveEntry => ({
   path: header.name,
   kind: KINDS[header.type] ?? 'other',
   size: header.size,
@@ -62,12 +62,12 @@ const entryOf = (header: Header): ArchiveEntry => ({
 
 async function writeFile(path: string, mode: number, body: AsyncIterable<Buffer>): Promise<void> {
   // Only the owner's execute bit is taken from the archive's mode.
-  const isProgram = (mode & 0o100) !== 0;
-  await pipeline(body, createWriteStream(path, { flags: 'wx', mode: isProgram ? 0o700 : 0o600 }));
+  const isExecutable = (mode & 0o100) !== 0;
+  await pipeline(body, createWriteStream(path, { flags: 'wx', mode: isExecutable ? 0o700 : 0o600 }));
 }
 
 /** Visits each entry in order. @returns why the file is not a valid archive, or undefined */
-async function eachEntry(
+async function forEachEntry(
   file: string,
   visit: (header: Header, body: AsyncIterable<Buffer>) => Promise<void>,
 ): Promise<string | undefined> {

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { secretsOf } from '../../../api/core/redact.js';
+import type { createSecretRedactor } from '../../../api/core/redact.js';
 import type { EngineProgress } from '../../../api/terraform/apply-progress.js';
 import type { EngineIdentity } from '../../../api/terraform/engine.js';
 import type { EngineEnd } from '../../../api/terraform/operation-result.js';
@@ -7,20 +7,20 @@ import type { RunnerIdentity } from '../../../api/terraform/operation-terms.js';
 import type { RunnerOrder, RunnerTimes } from '../../../api/terraform/runner-order.js';
 import type { FolderPaths } from './folder.js';
 import type { Interruption } from './interruption.js';
-import type { Pulse } from './pulse.js';
+import type { RunnerHeartbeat } from './pulse.js';
 import type { ServerClient } from './server-client.js';
 
 /** The state and dependencies that all steps of a running operation share. */
-export interface Context {
+export interface OperationContext {
   order: RunnerOrder;
   times: RunnerTimes;
   paths: FolderPaths;
   runner: RunnerIdentity;
   client: ServerClient;
   interruption: Interruption;
-  pulse: Pulse;
+  heartbeat: RunnerHeartbeat;
   progress: EngineProgress;
-  secrets: ReturnType<typeof secretsOf>;
+  secrets: ReturnType<typeof createSecretRedactor>;
   log: Logger;
   /** The runner's own environment variables. */
   env: NodeJS.ProcessEnv;
@@ -36,7 +36,7 @@ export interface ReadyEngine {
 }
 
 /** Runs the engine with the given arguments. */
-export type RunStep = (
+export type RunEngineCommand = (
   args: readonly string[],
   options?: {
     /** Set only for the main step. */

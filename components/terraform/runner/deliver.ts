@@ -7,15 +7,15 @@ import { errorMessage } from '../../../api/core/errors.js';
 import type { FoundState } from '../../../api/terraform/operation-result.js';
 import { ServerRefused } from '../shared/server-requests.js';
 import type { ServerClient } from './server-client.js';
-import { lastWhole } from './state-file.js';
+import { lastCompleteState } from './state-file.js';
 
 const PAUSE_MS = 1000;
 
-/** The dependencies of {@link deliver}. */
-export interface Delivery {
+/** The dependencies of {@link deliverOutcome}. */
+export interface DeliveryContext {
   client: Pick<ServerClient, 'finishState' | 'storeState'>;
   /** Sends the remaining output. */
-  pulse: { finish(): Promise<void> };
+  heartbeat: { finish(): Promise<void> };
   times: { serverAway: number };
   log: Logger;
 }
@@ -26,13 +26,13 @@ export class ServerAway extends Error {
 }
 
 /** The outcome of an operation, ready for delivery. */
-export interface Ending {
+export interface OperationDelivery {
   /** The state left by an apply that has started. */
   state: FoundState | undefined;
   /** The path of the last complete version of that state. */
   statePath: string;
   /** Reports how the operation ended. */
-  say: () => Promise<unknown>;
+  report: () => Promise<unknown>;
 }
 
 /**
@@ -40,42 +40,48 @@ export interface Ending {
  *
  * @throws ServerAway
  */
-export async function deliver(delivery: Delivery, { state, statePath, say }: Ending): Promise<void> {
-  const { client, pulse } = delivery;
+export async function deliverOutcome(
+  delivery: DeliveryContext,
+  { state, statePath, report }: OperationDelivery,
+): Promise<void> {
+  const { client, heartbeat } = delivery;
   if (state !== undefined) {
-    await insist(delivery, 'the state has not been saved yet', () => saveState(client, state, statePath));
+    await retryDelivery(delivery, 'the state has not been saved yet', () =>
+      saveState(client, state, statePath),
+    );
   }
   try {
-    await insist(
+    await retryDelivery(
       delivery,
       'the output has not been sent yet',
-      endedByOther(() => pulse.finish()),
+      detectOwnershipLoss(() => heartbeat.finish()),
     );
-    await insist(delivery, 'the result has not been stored yet', endedByOther(say));
+    await retryDelivery(delivery, 'the result has not been stored yet', detectOwnershipLoss(report));
   } catch (error) {
-    if (!(error instanceof NotOurs)) throw error;
+    if (!(error instanceof OwnershipLost)) throw error;
     delivery.log.warn({ problem: error.message }, 'this runner no longer owns the operation');
   }
 }
 
 /** The operation belongs to another runner or has ended, so there is nothing left to deliver. */
-class NotOurs extends Error {}
-const NOT_OURS: ReadonlySet<string> = new Set(['OtherRunner', 'Ended', 'UnknownOperation']);
+class OwnershipLost extends Error {}
+const OWNERSHIP_LOST_REASONS: ReadonlySet<string> = new Set(['OtherRunner', 'Ended', 'UnknownOperation']);
 
-function endedByOther<T>(ask: () => Promise<T>): () => Promise<T> {
+function detectOwnershipLoss<T>(request: () => Promise<T>): () => Promise<T> {
   return async () => {
     try {
-      return await ask();
+      return await request();
     } catch (error) {
-      if (error instanceof ServerRefused && NOT_OURS.has(error.reason)) throw new NotOurs(error.message);
+      if (error instanceof ServerRefused && OWNERSHIP_LOST_REASONS.has(error.reason))
+        throw new OwnershipLost(error.message);
       throw error;
     }
   };
 }
 
 /** Marks the last complete state as final, uploading it first if the server does not have it. */
-async function saveState(client: Delivery['client'], state: FoundState, path: string): Promise<void> {
-  const last = lastWhole(state);
+async function saveState(client: DeliveryContext['client'], state: FoundState, path: string): Promise<void> {
+  const last = lastCompleteState(state);
   if (last === undefined) return;
   const { digest } = last;
   try {
@@ -92,21 +98,21 @@ async function saveState(client: Delivery['client'], state: FoundState, path: st
  *
  * @throws ServerAway after retrying for `serverAway` milliseconds
  */
-export async function insist<T>(
-  { times, log }: Pick<Delivery, 'times' | 'log'>,
-  what: string,
-  ask: () => Promise<T>,
+export async function retryDelivery<T>(
+  { times, log }: Pick<DeliveryContext, 'times' | 'log'>,
+  warning: string,
+  request: () => Promise<T>,
 ): Promise<T> {
   const deadline = Date.now() + times.serverAway;
-  for (let told = ''; ;) {
+  for (let lastLogged = ''; ;) {
     try {
-      return await ask();
+      return await request();
     } catch (error) {
-      if (error instanceof NotOurs) throw error;
+      if (error instanceof OwnershipLost) throw error;
       const problem = errorMessage(error);
-      if (problem !== told) log.warn({ problem }, what);
-      told = problem;
-      if (Date.now() >= deadline) throw new ServerAway(`${what}: ${problem}`);
+      if (problem !== lastLogged) log.warn({ problem }, warning);
+      lastLogged = problem;
+      if (Date.now() >= deadline) throw new ServerAway(`${warning}: ${problem}`);
       // Jitter keeps runners that lost the server at the same time from retrying in lockstep.
       await sleep(PAUSE_MS * (0.5 + Math.random()));
     }

@@ -28,18 +28,18 @@ const run = (script: string, over: Partial<EngineRun> = {}) =>
     isKilledBySelf: false,
     ...over,
   });
-const said = (): Promise<string> => readFile(join(folder, 'out'), 'utf8').catch(() => '');
-async function up(): Promise<void> {
-  while (!(await said()).includes('up')) await sleep(5);
+const readOutput = (): Promise<string> => readFile(join(folder, 'out'), 'utf8').catch(() => '');
+async function waitUntilUp(): Promise<void> {
+  while (!(await readOutput()).includes('up')) await sleep(5);
 }
-const COUNTS =
+const COUNT_INTERRUPTS =
   'n=0; trap "n=$((n+1)); echo got $n" INT; echo up; i=0; while [ $i -lt 40 ]; do sleep 0.02; i=$((i+1)); done; exit $n';
 
 describe('an engine process', () => {
   it('appends its output to files and returns its exit code', async () => {
     expect(await run('echo one; echo two >&2; exit 3')).toEqual({ kind: 'exited', code: 3 });
     await run('echo three');
-    expect(await said()).toBe('one\nthree\n');
+    expect(await readOutput()).toBe('one\nthree\n');
     expect(await readFile(join(folder, 'err'), 'utf8')).toBe('two\n');
   });
 
@@ -48,46 +48,46 @@ describe('an engine process', () => {
   });
 
   it('receives only one SIGINT for repeated interrupts [T7.7]', async () => {
-    const end = run(COUNTS);
-    await up();
+    const end = run(COUNT_INTERRUPTS);
+    await waitUntilUp();
     for (let i = 0; i < 5; i += 1) interruption.interrupt({ by: 'outside', reason: String(i) });
     expect(await end).toEqual({ kind: 'exited', code: 1 });
     expect(interruption.cause()).toMatchObject({ by: 'outside', reason: '0' });
   });
 
   it('is interrupted even if the interrupt cannot be recorded', async () => {
-    const end = run(COUNTS, { beforeInterrupt: () => Promise.reject(new Error('disk full')) });
-    await up();
+    const end = run(COUNT_INTERRUPTS, { beforeInterrupt: () => Promise.reject(new Error('disk full')) });
+    await waitUntilUp();
     interruption.interrupt({ by: 'request' });
     expect(await end).toEqual({ kind: 'exited', code: 1 });
   });
 
   it('receives SIGINT only after the interrupt is recorded', async () => {
     const seen: string[] = [];
-    const end = run(COUNTS, {
+    const end = run(COUNT_INTERRUPTS, {
       beforeInterrupt: async () => {
         await sleep(50);
-        seen.push(await said());
+        seen.push(await readOutput());
       },
     });
-    await up();
+    await waitUntilUp();
     interruption.interrupt({ by: 'request' });
     await end;
     expect(seen).toEqual(['up\n']);
   });
 
   it('is killed automatically after an interrupt, if so configured [T7.7]', async () => {
-    const began = Date.now();
+    const startedAt = Date.now();
     const end = run('trap "" INT; echo up; exec sleep 30', { isKilledBySelf: true });
-    await up();
+    await waitUntilUp();
     interruption.interrupt({ by: 'request' });
     expect(await end).toEqual({ kind: 'signalled', signal: 'SIGKILL', byUs: true });
-    expect(Date.now() - began).toBeGreaterThanOrEqual(200);
+    expect(Date.now() - startedAt).toBeGreaterThanOrEqual(200);
   });
 
   it('is not killed without an interrupt or before the grace period ends', async () => {
     const end = run('trap "" INT; echo up; exec sleep 0.6');
-    await up();
+    await waitUntilUp();
     interruption.kill({ reason: 'asked' });
     await sleep(250);
     expect(await Promise.race([end, sleep(1, 'runs')])).toBe('runs');
@@ -99,17 +99,17 @@ describe('an engine process', () => {
 
   it('is killed after the grace period given in the kill request [T7.7] [T15.2]', async () => {
     const end = run('trap "" INT; echo up; exec sleep 30', { isKilledBySelf: true, killAfterMs: 20_000 });
-    await up();
+    await waitUntilUp();
     interruption.interrupt({ by: 'request' });
-    const began = Date.now();
+    const startedAt = Date.now();
     interruption.kill({ reason: 'asked', afterMs: 300 });
     expect(await end).toEqual({ kind: 'signalled', signal: 'SIGKILL', byUs: true });
-    expect(Date.now() - began).toBeGreaterThanOrEqual(290);
-    expect(Date.now() - began).toBeLessThan(10_000);
+    expect(Date.now() - startedAt).toBeGreaterThanOrEqual(290);
+    expect(Date.now() - startedAt).toBeLessThan(10_000);
   });
 
   it('is interrupted but not killed when it times out', async () => {
-    expect(await run(COUNTS, { timeoutMs: 300 })).toEqual({ kind: 'exited', code: 1 });
+    expect(await run(COUNT_INTERRUPTS, { timeoutMs: 300 })).toEqual({ kind: 'exited', code: 1 });
     expect(interruption.cause()).toMatchObject({ by: 'timeout' });
   });
 

@@ -42,14 +42,14 @@ export interface EngineRun {
 export async function runEngine(run: EngineRun): Promise<EngineEnd> {
   const [out, err] = await Promise.all([open(run.out, 'a', PRIVATE_FILE), open(run.err, 'a', PRIVATE_FILE)]);
   try {
-    const listening = await listeningOf(out);
+    const waitUntilReady = await createReadinessWaiter(out);
     const child = spawn(run.program, run.args, {
       cwd: run.folder,
       env: run.env,
       stdio: ['ignore', out.fd, err.fd],
     });
-    const ended = endOf(child);
-    const control = steer(child, run, listening);
+    const ended = waitForExit(child);
+    const control = superviseEngine(child, run, waitUntilReady);
     try {
       // The engine is already running, so wait for it even if the callback fails.
       if (child.pid !== undefined) await run.started?.(child.pid).catch(() => undefined);
@@ -63,7 +63,7 @@ export async function runEngine(run: EngineRun): Promise<EngineEnd> {
   }
 }
 
-const endOf = (child: ChildProcess): Promise<EngineEnd> =>
+const waitForExit = (child: ChildProcess): Promise<EngineEnd> =>
   new Promise((resolve, reject) => {
     child.once('error', reject);
     child.once('exit', (code, signal) =>
@@ -77,26 +77,26 @@ const endOf = (child: ChildProcess): Promise<EngineEnd> =>
  * The engine's first output shows that its signal handlers are installed. A silent engine is assumed to have them after
  * this long.
  */
-const LISTENS_WITHIN_MS = 2000;
-const LOOK_MS = 20;
+const SIGNAL_HANDLERS_READY_MS = 2000;
+const POLL_MS = 20;
 
 /**
  * Returns a function that waits until the engine writing to `out` handles signals. An earlier signal would terminate
  * it.
  */
-async function listeningOf(out: FileHandle): Promise<() => Promise<void>> {
+async function createReadinessWaiter(out: FileHandle): Promise<() => Promise<void>> {
   const { size } = await out.stat();
-  const deadline = Date.now() + LISTENS_WITHIN_MS;
+  const deadline = Date.now() + SIGNAL_HANDLERS_READY_MS;
   return async () => {
-    while (Date.now() < deadline && (await out.stat()).size === size) await sleep(LOOK_MS);
+    while (Date.now() < deadline && (await out.stat()).size === size) await sleep(POLL_MS);
   };
 }
 
 /** Forwards an interrupt once, and kills the engine when a kill is due. */
-function steer(
+function superviseEngine(
   child: ChildProcess,
   run: EngineRun,
-  listening: () => Promise<void>,
+  waitUntilReady: () => Promise<void>,
 ): { stop: () => void; hasKilled: () => boolean } {
   const { interruption, killAfterMs } = run;
   const timers: NodeJS.Timeout[] = [];
@@ -109,10 +109,10 @@ function steer(
     hasKilled = !hasStopped && child.kill('SIGKILL');
   };
   const interrupt = async (): Promise<void> => {
-    await Promise.all([run.beforeInterrupt?.(), listening()]);
+    await Promise.all([run.beforeInterrupt?.(), waitUntilReady()]);
     if (!hasStopped) child.kill('SIGINT');
   };
-  const look = (): void => {
+  const onInterruptionChange = (): void => {
     if (interruption.cause() !== undefined && interruptedAt === undefined) {
       interruptedAt = Date.now();
       // Interrupt the engine even if the interrupt could not be recorded.
@@ -126,7 +126,7 @@ function steer(
     killsAt = due;
     timers.push(setTimeout(kill, Math.max(0, due - Date.now())));
   };
-  const unwatch = interruption.watch(look);
+  const unwatch = interruption.watch(onInterruptionChange);
   if (run.timeoutMs !== undefined) {
     const message = `timed out after ${Math.round(run.timeoutMs / 1000)} s`;
     timers.push(setTimeout(() => interruption.interrupt({ by: 'timeout', reason: message }), run.timeoutMs));

@@ -8,11 +8,11 @@ import {
   type FoundEngine,
 } from '../../../api/terraform/engine.js';
 import type { StateFacts } from '../../../api/terraform/state.js';
-import { firstError } from '../../../api/terraform/verdict.js';
-import type { Context, ReadyEngine, RunStep } from './context.js';
+import { formatFirstDiagnosticError } from '../../../api/terraform/verdict.js';
+import type { OperationContext, ReadyEngine, RunEngineCommand } from './context.js';
 import { runEngine } from './engine-process.js';
 import { writeDurably } from '../shared/durable-files.js';
-import { Refused, orRefused } from './refused.js';
+import { OperationRefused, throwIfRefusal } from './refused.js';
 
 /** The first version of each engine whose `init` supports `-json`. */
 const INIT_JSON: Record<FoundEngine['name'], string> = { terraform: '1.9.0', opentofu: '1.8.0' };
@@ -21,16 +21,18 @@ const INIT_JSON: Record<FoundEngine['name'], string> = { terraform: '1.9.0', ope
  * Finds the requested engine. An apply needs the exact binary that created the plan. @throws OperationRefused
  * `EngineNotFound`
  */
-export async function findEngine(context: Context): Promise<{ identity: EngineIdentity; program: string }> {
+export async function findEngine(
+  context: OperationContext,
+): Promise<{ identity: EngineIdentity; program: string }> {
   const { order, env } = context;
   const wanted = order.operation.engine;
   const found = order.engine === undefined ? (await findEngines(env)).engines : [order.engine];
-  const { engine } = orRefused(chooseEngine(found, wanted));
+  const { engine } = throwIfRefusal(chooseEngine(found, wanted));
   const digest = await fileDigest(engine.path).catch((error: unknown) => {
-    throw new Refused({ reason: 'EngineNotFound', message: `${engine.path}: ${String(error)}` });
+    throw new OperationRefused({ reason: 'EngineNotFound', message: `${engine.path}: ${String(error)}` });
   });
   if (wanted.digest !== undefined && wanted.digest !== digest) {
-    throw new Refused({
+    throw new OperationRefused({
       reason: 'EngineNotFound',
       message: `${engine.path} is ${engine.name} ${engine.version} with digest ${digest}; the plan can be applied only by the binary that created it, which has digest ${wanted.digest}`,
     });
@@ -42,14 +44,14 @@ export async function findEngine(context: Context): Promise<{ identity: EngineId
 export function checkStateVersion({ name, version }: EngineIdentity, facts: StateFacts | undefined): void {
   if (facts === undefined || !/^\d+\.\d+\.\d+/.test(facts.engineVersion)) return;
   if (compareEngineVersions(facts.engineVersion, version) <= 0) return;
-  throw new Refused({
+  throw new OperationRefused({
     reason: 'EngineTooOld',
     message: `the state was written by version ${facts.engineVersion}, but the installed ${name} is ${version}`,
   });
 }
 
 /** Returns a function that runs engine commands, each subject to the operation's interrupt. */
-export function stepsOf(context: Context, engine: ReadyEngine): RunStep {
+export function createCommandRunner(context: OperationContext, engine: ReadyEngine): RunEngineCommand {
   const { paths, interruption, times } = context;
   return (args, options = {}) =>
     runEngine({
@@ -74,15 +76,15 @@ export function stepsOf(context: Context, engine: ReadyEngine): RunStep {
  *
  * @throws OperationRefused `InitFailed`
  */
-export async function initialize(
-  context: Context,
+export async function initializeEngine(
+  context: OperationContext,
   engine: ReadyEngine,
   options: { isLocked: boolean },
 ): Promise<void> {
   const { name, version } = engine.identity;
   const hasJson = compareEngineVersions(version, INIT_JSON[name]) >= 0;
-  context.pulse.step = 'init';
-  const end = await stepsOf(
+  context.heartbeat.step = 'init';
+  const end = await createCommandRunner(
     context,
     engine,
   )([
@@ -90,14 +92,20 @@ export async function initialize(
     ...(options.isLocked ? ['-lockfile=readonly'] : []),
   ]);
   if (end.kind === 'exited' && end.code === 0) return;
-  await context.pulse.readOutput();
-  const how = end.kind === 'exited' ? `exit code ${end.code}` : `terminated by ${end.signal}`;
-  const told = firstError(context.progress.diagnostics()) ?? (await plainError(context))?.summary ?? how;
-  throw new Refused({ reason: 'InitFailed', message: `init: ${told}` });
+  await context.heartbeat.readOutput();
+  const exitDescription = end.kind === 'exited' ? `exit code ${end.code}` : `terminated by ${end.signal}`;
+  const cause =
+    formatFirstDiagnosticError(context.progress.diagnostics()) ??
+    (await findPlainTextError(context))?.summary ??
+    exitDescription;
+  throw new OperationRefused({ reason: 'InitFailed', message: `init: ${cause}` });
 }
 
 /** Finds the first error in the plain-text output of an engine whose `init` does not support JSON. */
-async function plainError({ paths, secrets }: Context): Promise<{ summary: string } | undefined> {
+async function findPlainTextError({
+  paths,
+  secrets,
+}: OperationContext): Promise<{ summary: string } | undefined> {
   const text = await readFile(paths.out, 'utf8').catch(() => '');
   const err = await readFile(paths.err, 'utf8').catch(() => '');
   const [, summary] = /^[│|\s]*Error: (.+)$/m.exec(`${text}\n${err}`) ?? [];

@@ -3,10 +3,10 @@ import { readFile, writeFile } from 'node:fs/promises';
 import type { Variable } from '../../../api/terraform/operation-terms.js';
 import type { RunnerOrder } from '../../../api/terraform/runner-order.js';
 import { type FolderPaths } from './folder.js';
-import { PRIVATE_FILE, makePrivate } from '../shared/durable-files.js';
+import { PRIVATE_FILE, createPrivateFolder } from '../shared/durable-files.js';
 
 /** The runner's environment variables that the engine inherits if they are set. */
-const TAKEN_OVER = ['LANG', 'SSL_CERT_FILE', 'SSL_CERT_DIR'] as const;
+const INHERITED_VARIABLES = ['LANG', 'SSL_CERT_FILE', 'SSL_CERT_DIR'] as const;
 const DEFAULT_PATH = '/usr/local/bin:/usr/bin:/bin';
 
 /**
@@ -15,7 +15,7 @@ const DEFAULT_PATH = '/usr/local/bin:/usr/bin:/bin';
  *
  * @param own the runner's environment
  */
-export function engineEnvironment(options: {
+export function buildEngineEnvironment(options: {
   paths: FolderPaths;
   passed: readonly string[];
   variables: readonly Variable[];
@@ -25,7 +25,7 @@ export function engineEnvironment(options: {
   const ours: Record<string, string> = {
     PATH: own.PATH ?? DEFAULT_PATH,
     LANG: 'C.UTF-8',
-    ...pick(own, TAKEN_OVER),
+    ...pick(own, INHERITED_VARIABLES),
     HOME: paths.home,
     TMPDIR: paths.temp,
     TF_IN_AUTOMATION: '1',
@@ -56,11 +56,11 @@ const pick = (from: NodeJS.ProcessEnv, names: readonly string[]): Record<string,
  * Creates the paths that the environment refers to: the home directory, the temporary directory and a CLI configuration
  * that disables update checks.
  */
-export async function makeEngineHome(
+export async function createEngineHome(
   paths: FolderPaths,
   order: Pick<RunnerOrder, 'cliConfigFile'>,
 ): Promise<void> {
-  await Promise.all([makePrivate(paths.home), makePrivate(paths.temp)]);
+  await Promise.all([createPrivateFolder(paths.home), createPrivateFolder(paths.temp)]);
   const given = order.cliConfigFile === undefined ? '' : await readFile(order.cliConfigFile, 'utf8');
   const own = /^\s*disable_checkpoint\s*=/m.test(given) ? '' : 'disable_checkpoint = true\n';
   await writeFile(paths.cliConfig, own + given, { mode: PRIVATE_FILE });

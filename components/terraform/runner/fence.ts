@@ -2,11 +2,11 @@
 import { randomBytes } from 'node:crypto';
 import { errorMessage } from '../../../api/core/errors.js';
 import type { EngineIdentity } from '../../../api/terraform/engine.js';
-import type { Context } from './context.js';
-import { readText } from './folder.js';
+import type { OperationContext } from './context.js';
+import { readTextIfExists } from './folder.js';
 import { writeOnce } from '../shared/durable-files.js';
-import { Refused } from './refused.js';
-import { untilAnswered } from './retry.js';
+import { OperationRefused } from './refused.js';
+import { retryUntilAnswered } from './retry.js';
 import { ServerRefused } from '../shared/server-requests.js';
 
 const NONCE_BYTES = 32;
@@ -18,29 +18,32 @@ const NONCE_BYTES = 32;
  * @returns the start time, in ISO 8601
  * @throws OperationRefused with the server's reason, or `NotStarted` if the server does not answer in time
  */
-export async function begin(
-  context: Context,
+export async function acquireStartPermit(
+  context: OperationContext,
   facts: { engine: EngineIdentity; lineage: string; serial: number },
 ): Promise<string> {
   const { paths, client, runner, times, interruption } = context;
   await writeOnce(paths.nonce, randomBytes(NONCE_BYTES).toString('hex'));
-  const nonce = await readText(paths.nonce);
+  const nonce = await readTextIfExists(paths.nonce);
   if (nonce === undefined) throw new Error(`${paths.nonce} is missing`);
-  refuseInterrupted(context);
+  throwIfInterrupted(context);
   try {
-    const { record } = await untilAnswered(() => client.begin({ nonce, runner, ...facts }), {
+    const { record } = await retryUntilAnswered(() => client.begin({ nonce, runner, ...facts }), {
       forMs: times.begin,
       isOver: () => interruption.cause() !== undefined,
     });
     if (record.state !== 'started') {
-      throw new Refused({ reason: 'NotStarted', message: `the operation is already ${record.state}` });
+      throw new OperationRefused({
+        reason: 'NotStarted',
+        message: `the operation is already ${record.state}`,
+      });
     }
     return record.at;
   } catch (error) {
-    if (error instanceof Refused) throw error;
+    if (error instanceof OperationRefused) throw error;
     const message = errorMessage(error);
-    if (error instanceof ServerRefused) throw new Refused({ reason: error.reason, message });
-    throw new Refused({
+    if (error instanceof ServerRefused) throw new OperationRefused({ reason: error.reason, message });
+    throw new OperationRefused({
       reason: 'NotStarted',
       message: `the state server did not permit the operation to start: ${message}`,
     });
@@ -48,10 +51,10 @@ export async function begin(
 }
 
 /** @throws OperationRefused if the operation was interrupted before it started */
-export function refuseInterrupted({ interruption }: Pick<Context, 'interruption'>): void {
+export function throwIfInterrupted({ interruption }: Pick<OperationContext, 'interruption'>): void {
   const cause = interruption.cause();
   if (cause === undefined) return;
-  throw new Refused({
+  throw new OperationRefused({
     reason: cause.by === 'outside' ? 'Interrupted' : 'Cancelled',
     message: cause.reason ?? 'the operation was interrupted before it started',
   });

@@ -54,9 +54,9 @@ export interface FolderContent {
 }
 
 /** Reads what a runner has written so far. */
-export async function readFolder(paths: FolderPaths): Promise<FolderContent> {
+export async function readOperationFolder(paths: FolderPaths): Promise<FolderContent> {
   const [runner, spawning, engine, interrupted, result] = await Promise.all(
-    [paths.lock, paths.spawning, paths.engine, paths.interrupted, paths.result].map(readText),
+    [paths.lock, paths.spawning, paths.engine, paths.interrupted, paths.result].map(readTextIfExists),
   );
   const json = <T>(text: string | undefined): T | undefined =>
     text === undefined ? undefined : (parseJson(text) as T | undefined);
@@ -70,14 +70,14 @@ export async function readFolder(paths: FolderPaths): Promise<FolderContent> {
 }
 
 /** @throws Error that names the file but never includes its content */
-export async function readOrder(paths: FolderPaths): Promise<RunnerOrder> {
+export async function readRunnerOrder(paths: FolderPaths): Promise<RunnerOrder> {
   const value = parseJson(await readFile(paths.order, 'utf8'));
   if (value === undefined) throw new Error(`${paths.order} is not valid JSON`);
   return value as RunnerOrder;
 }
 
 /** Reads a text file. Returns undefined if it does not exist. @throws Error on any other failure */
-export async function readText(path: string): Promise<string | undefined> {
+export async function readTextIfExists(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, 'utf8');
   } catch (error) {

@@ -20,7 +20,7 @@ export function createInterruption(now: () => Date = () => new Date()): Interrup
   const listeners = new Set<() => void>();
   let cause: InterruptCause | undefined;
   let kill: KillOrder | undefined;
-  const tell = (): void => {
+  const notifyListeners = (): void => {
     for (const listener of [...listeners]) listener();
   };
   return {
@@ -29,12 +29,12 @@ export function createInterruption(now: () => Date = () => new Date()): Interrup
     interrupt(first) {
       if (cause !== undefined) return;
       cause = { ...first, at: now().toISOString() };
-      tell();
+      notifyListeners();
     },
     kill(order) {
       if (kill !== undefined) return;
       kill = order;
-      tell();
+      notifyListeners();
     },
     watch(listener) {
       listeners.add(listener);

@@ -2,7 +2,7 @@ import { appendFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { secretsOf } from '../../../api/core/redact.js';
+import { createSecretRedactor } from '../../../api/core/redact.js';
 import { createLineReader } from './line-reader.js';
 import { createLogSender } from './log-sender.js';
 
@@ -48,7 +48,7 @@ describe('the line reader on a growing file', () => {
 });
 
 describe('the log sender', () => {
-  const secrets = secretsOf();
+  const secrets = createSecretRedactor();
   secrets.add('secret-word');
 
   it('returns redacted parts and repeats each one until it is confirmed [T5.5] [T7.3]', async () => {

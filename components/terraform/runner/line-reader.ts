@@ -35,11 +35,11 @@ export function createLineReader(path: string, maxLine: number): LineReader {
 
   const take = (piece: Buffer): void => {
     length += piece.length;
-    const room = Math.min(piece.length, maxLine - kept);
-    if (room <= 0) return;
+    const bytesToKeep = Math.min(piece.length, maxLine - kept);
+    if (bytesToKeep <= 0) return;
     // Copy the bytes, because the buffer is reused.
-    parts.push(Buffer.from(piece.subarray(0, room)));
-    kept += room;
+    parts.push(Buffer.from(piece.subarray(0, bytesToKeep)));
+    kept += bytesToKeep;
   };
   const finish = (): string => {
     const text = Buffer.concat(parts).toString('utf8');
@@ -52,7 +52,7 @@ export function createLineReader(path: string, maxLine: number): LineReader {
 
   return {
     async next(maxBytes, isOver) {
-      file ??= await openIfThere(path);
+      file ??= await openIfExists(path);
       if (file === undefined) return [];
       const lines: string[] = [];
       const buffer = Buffer.allocUnsafe(CHUNK);
@@ -84,7 +84,7 @@ export function createLineReader(path: string, maxLine: number): LineReader {
   };
 }
 
-async function openIfThere(path: string): Promise<FileHandle | undefined> {
+async function openIfExists(path: string): Promise<FileHandle | undefined> {
   try {
     return await open(path, 'r');
   } catch (error) {

@@ -20,38 +20,38 @@ export interface LogSender {
 export function createLogSender(path: string, redact: Redactor): LogSender {
   let reader = createLineReader(path, MAX_LOG_LINE_BYTES);
   /** The bytes that the server has not confirmed yet. */
-  let waiting = Buffer.alloc(0);
+  let unconfirmed = Buffer.alloc(0);
   /** The stream offset of the first unconfirmed byte. */
   let offset = 0;
 
   async function fill(maxBytes: number, isOver: boolean): Promise<boolean> {
     const lines = await reader.next(maxBytes, isOver);
     if (lines.length === 0) return false;
-    waiting = Buffer.concat([waiting, ...lines.map((line) => Buffer.from(redact(line)))]);
+    unconfirmed = Buffer.concat([unconfirmed, ...lines.map((line) => Buffer.from(redact(line)))]);
     return true;
   }
 
   return {
     async part(maxBytes, isOver) {
-      if (waiting.length < maxBytes) await fill(maxBytes - waiting.length, isOver);
-      if (waiting.length === 0) return undefined;
-      return { offset, text: wholeCharacters(waiting, maxBytes).toString('utf8') };
+      if (unconfirmed.length < maxBytes) await fill(maxBytes - unconfirmed.length, isOver);
+      if (unconfirmed.length === 0) return undefined;
+      return { offset, text: truncateUtf8(unconfirmed, maxBytes).toString('utf8') };
     },
     async confirm(bytes) {
       if (bytes < offset) {
         // The server has lost data, so restart the stream.
         await reader.close();
         reader = createLineReader(path, MAX_LOG_LINE_BYTES);
-        waiting = Buffer.alloc(0);
+        unconfirmed = Buffer.alloc(0);
         offset = 0;
       }
       // The server can have more than this sender sent if another runner used this folder. Skip those bytes.
-      while (bytes > offset + waiting.length) {
-        offset += waiting.length;
-        waiting = Buffer.alloc(0);
+      while (bytes > offset + unconfirmed.length) {
+        offset += unconfirmed.length;
+        unconfirmed = Buffer.alloc(0);
         if (!(await fill(1 << 20, false))) return;
       }
-      waiting = waiting.subarray(bytes - offset);
+      unconfirmed = unconfirmed.subarray(bytes - offset);
       offset = bytes;
     },
     close: () => reader.close(),
@@ -59,7 +59,7 @@ export function createLogSender(path: string, redact: Redactor): LogSender {
 }
 
 /** Truncates UTF-8 bytes at a character boundary. */
-function wholeCharacters(bytes: Buffer, max: number): Buffer {
+function truncateUtf8(bytes: Buffer, max: number): Buffer {
   if (bytes.length <= max) return bytes;
   let end = max;
   // Bytes of the form 10xxxxxx are continuation bytes.

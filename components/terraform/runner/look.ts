@@ -2,11 +2,11 @@
 import type { DeathProof } from '../../../api/terraform/operation.js';
 import type { RunnerIdentity } from '../../../api/terraform/operation-terms.js';
 import { bootId, processStart } from '../../../runtime/process-identity.js';
-import { processesOfSession } from './process-session.js';
-import { readFolder, type FolderContent, type FolderPaths } from './folder.js';
+import { listSessionProcesses } from './process-session.js';
+import { readOperationFolder, type FolderContent, type FolderPaths } from './folder.js';
 
 /** The status of the runner of an operation folder on this host. */
-export type RunnerLook =
+export type RunnerLiveness =
   /** No runner has claimed the folder yet. */
   | { kind: 'free' }
   | { kind: 'running'; runner: RunnerIdentity }
@@ -16,20 +16,20 @@ export type RunnerLook =
   | { kind: 'dead'; runner: RunnerIdentity; proof: DeathProof; content: FolderContent };
 
 /** Inspects an operation folder. Only processes on this host are visible. */
-export async function lookAtRunner(paths: FolderPaths): Promise<RunnerLook> {
-  const { runner } = await readFolder(paths);
+export async function inspectRunner(paths: FolderPaths): Promise<RunnerLiveness> {
+  const { runner } = await readOperationFolder(paths);
   if (runner === undefined) return { kind: 'free' };
   const is = await bootId();
   if (is !== runner.bootId) {
     const proof: DeathProof = { kind: 'otherBoot', was: runner.bootId, is };
-    return { kind: 'dead', runner, proof, content: await readFolder(paths) };
+    return { kind: 'dead', runner, proof, content: await readOperationFolder(paths) };
   }
   if ((await processStart(runner.pid)) === runner.startTime) return { kind: 'running', runner };
   // The kernel does not reuse a session ID as a PID while the session still has a process.
   const processes =
-    (await processStart(runner.pid)) === undefined ? await processesOfSession(runner.pid) : [];
+    (await processStart(runner.pid)) === undefined ? await listSessionProcesses(runner.pid) : [];
   // Read the folder last, because a dead runner writes nothing more.
-  const content = await readFolder(paths);
+  const content = await readOperationFolder(paths);
   if (processes.length > 0) return { kind: 'orphaned', runner, processes, content };
   return { kind: 'dead', runner, proof: { kind: 'noProcess', bootId: is }, content };
 }

@@ -5,8 +5,8 @@
  */
 import { resolve } from 'node:path';
 import { createLog } from '../../../runtime/log.js';
-import { makePodFolder } from './pod-order.js';
-import { run } from './run.js';
+import { createPodFolder } from './pod-order.js';
+import { claimAndRunOperation } from './run.js';
 
 const [folder, ...more] = process.argv.slice(2);
 if (folder === undefined || more.length > 0 || folder.startsWith('-')) {
@@ -14,5 +14,5 @@ if (folder === undefined || more.length > 0 || folder.startsWith('-')) {
   process.exit(folder === '--help' ? 0 : 2);
 }
 const log = createLog({ component: 'runner' });
-await makePodFolder(resolve(folder), process.env);
-process.exit(await run({ folder: resolve(folder), log, env: process.env, process }));
+await createPodFolder(resolve(folder), process.env);
+process.exit(await claimAndRunOperation({ folder: resolve(folder), log, env: process.env, process }));

@@ -4,10 +4,10 @@ import type { KnownInstances } from '../../../api/terraform/apply-progress.js';
 import type { EngineEnd, FoundState, InDoubt } from '../../../api/terraform/operation-result.js';
 import { endSession } from './process-session.js';
 import { processStart } from '../../../runtime/process-identity.js';
-import type { Context, ReadyEngine } from './context.js';
-import { stepsOf } from './engine-setup.js';
+import type { OperationContext, ReadyEngine } from './context.js';
+import { createCommandRunner } from './engine-setup.js';
 import { writeDurably } from '../shared/durable-files.js';
-import { lastWhole, readStateInstances, type StateFile } from './state-file.js';
+import { lastCompleteState, readStateInstances, type StateFile } from './state-file.js';
 import { mirrorState } from './state-mirror.js';
 
 export const STATE_FILE = 'terraform.tfstate';
@@ -28,7 +28,7 @@ export interface StateBefore {
 }
 
 /** The outcome of an apply. */
-export interface MadeApply {
+export interface ApplyStepResult {
   end: EngineEnd;
   state: FoundState;
   /** The path of the last complete version of the state. */
@@ -45,25 +45,25 @@ export interface MadeApply {
  *
  * @param leader the leader of the engine's session, or undefined if the runner has no session of its own
  */
-export async function makeApply(
-  context: Context,
+export async function runApplyStep(
+  context: OperationContext,
   engine: ReadyEngine,
   before: StateBefore,
   leader: number | undefined,
-): Promise<MadeApply> {
-  const { order, paths, client, times, pulse, log, progress } = context;
+): Promise<ApplyStepResult> {
+  const { order, paths, client, times, heartbeat, log, progress } = context;
   const first = before.file.kind === 'whole' ? before.file : undefined;
-  pulse.step = 'applying';
+  heartbeat.step = 'applying';
   await writeDurably(paths.spawning, '');
   const mirror = mirrorState({
     ...statePaths(engine.folder),
     kept: paths.state,
     before: first,
     store: (path, digest) => client.storeState(path, digest),
-    lookMs: times.mirror,
+    pollMs: times.mirror,
     onProblem: (problem) => log.warn({ problem }, 'a new version of the state has not been stored yet'),
   });
-  const end = await stepsOf(context, engine)(['apply', '-json', '-input=false', paths.plan], {
+  const end = await createCommandRunner(context, engine)(['apply', '-json', '-input=false', paths.plan], {
     timeoutMs: order.operation.timeoutMs,
     isKilledBySelf: false,
     started: async (pid) => {
@@ -74,12 +74,12 @@ export async function makeApply(
   // End leftover processes first, because they may still write the state.
   const leftProcesses = leader === undefined ? 0 : await endSession(leader, times.endSession);
   const engineEndedAt = new Date().toISOString();
-  pulse.step = 'saving_state';
+  heartbeat.step = 'saving_state';
   const { state, path } = await mirror.finish();
-  await pulse.readOutput();
-  const last = lastWhole(state);
-  const isAsBefore = last === undefined || last.digest === first?.digest;
-  const after = isAsBefore ? before.known : (await readStateInstances(path)).known;
+  await heartbeat.readOutput();
+  const last = lastCompleteState(state);
+  const isUnchanged = last === undefined || last.digest === first?.digest;
+  const after = isUnchanged ? before.known : (await readStateInstances(path)).known;
   return {
     end,
     state,

@@ -5,19 +5,19 @@ import { join } from 'node:path';
 import { errorMessage } from '../../../api/core/errors.js';
 import { MAX_PLAN_BYTES } from '../../../api/terraform/bounds.js';
 import type { EngineEnd } from '../../../api/terraform/operation-result.js';
-import type { ArtefactName, Digest } from '../../../api/terraform/operation-terms.js';
+import type { ArtifactName, Digest } from '../../../api/terraform/operation-terms.js';
 import type { PlanOptions } from '../../../api/terraform/operation.js';
 import type { PlanFacts } from '../../../api/terraform/plan-facts.js';
 import { createPlanReader } from '../../../api/terraform/plan-json.js';
 import { fileDigest } from '../shared/engines.js';
-import type { Context, ReadyEngine } from './context.js';
-import { stepsOf } from './engine-setup.js';
+import type { OperationContext, ReadyEngine } from './context.js';
+import { createCommandRunner } from './engine-setup.js';
 import { exists } from '../shared/durable-files.js';
-import { Refused, orRefused } from './refused.js';
-import { untilAnswered } from './retry.js';
+import { OperationRefused, throwIfRefusal } from './refused.js';
+import { retryUntilAnswered } from './retry.js';
 import { LOCK_FILE } from './work-folder.js';
 
-export interface MadePlan {
+export interface PlanStepResult {
   end: EngineEnd;
   facts?: PlanFacts;
   written?: Partial<Record<'planFile' | 'planJson' | 'planLockFile', Digest>>;
@@ -33,14 +33,14 @@ const CHANGES = 2;
  * @param varArgs the arguments that pass the variables
  * @throws OperationRefused `UnknownPlanFormat`, `PlanNotSaved`
  */
-export async function makePlan(
-  context: Context,
+export async function runPlanStep(
+  context: OperationContext,
   engine: ReadyEngine,
   varArgs: readonly string[],
-): Promise<MadePlan> {
+): Promise<PlanStepResult> {
   const { order, paths, interruption } = context;
-  const run = stepsOf(context, engine);
-  context.pulse.step = 'planning';
+  const run = createCommandRunner(context, engine);
+  context.heartbeat.step = 'planning';
   const end = await run(
     [
       ...['plan', '-json', '-input=false', '-detailed-exitcode', `-out=${paths.plan}`],
@@ -55,12 +55,15 @@ export async function makePlan(
     await rm(paths.plan, { force: true });
     return { end };
   }
-  context.pulse.step = 'saving_plan';
+  context.heartbeat.step = 'saving_plan';
   const shown = await run(['show', '-json', paths.plan], { out: paths.planJson });
   if (shown.kind !== 'exited' || shown.code !== 0) {
-    throw new Refused({ reason: 'UnknownPlanFormat', message: 'the engine could not show its own plan' });
+    throw new OperationRefused({
+      reason: 'UnknownPlanFormat',
+      message: 'the engine could not show its own plan',
+    });
   }
-  const { plan } = orRefused(await readPlan(context));
+  const { plan } = throwIfRefusal(await readPlan(context));
   const written = await storePlan(context, engine.folder);
   return { end, facts: { ...plan, hasChanges: end.code === CHANGES }, written };
 }
@@ -77,7 +80,7 @@ function modeArguments({ mode, targets, replace }: PlanOptions): string[] {
 async function readPlan({
   paths,
   secrets,
-}: Context): Promise<ReturnType<ReturnType<typeof createPlanReader>['end']>> {
+}: OperationContext): Promise<ReturnType<ReturnType<typeof createPlanReader>['end']>> {
   const reader = createPlanReader(secrets.redact);
   for await (const chunk of createReadStream(paths.planJson, { highWaterMark: 1 << 18 })) {
     if (!reader.push(chunk as Buffer)) break;
@@ -86,7 +89,10 @@ async function readPlan({
 }
 
 /** Uploads the plan's artifacts and verifies them by reading them back. @throws OperationRefused `PlanNotSaved` */
-async function storePlan(context: Context, folder: string): Promise<NonNullable<MadePlan['written']>> {
+async function storePlan(
+  context: OperationContext,
+  folder: string,
+): Promise<NonNullable<PlanStepResult['written']>> {
   const { paths } = context;
   const lockFile = join(folder, LOCK_FILE);
   const hasLock = await exists(lockFile);
@@ -97,21 +103,21 @@ async function storePlan(context: Context, folder: string): Promise<NonNullable<
   };
 }
 
-async function storeArtefact(context: Context, name: ArtefactName, path: string): Promise<Digest> {
+async function storeArtefact(context: OperationContext, name: ArtifactName, path: string): Promise<Digest> {
   const { client, times, interruption } = context;
-  const refuse = (message: string): Refused =>
-    new Refused({ reason: 'PlanNotSaved', message: `${name}: ${message}` });
+  const refuse = (message: string): OperationRefused =>
+    new OperationRefused({ reason: 'PlanNotSaved', message: `${name}: ${message}` });
   const { size } = await stat(path);
   if (size > MAX_PLAN_BYTES) throw refuse(`the file has ${size} bytes; the limit is ${MAX_PLAN_BYTES}`);
   const digest = await fileDigest(path);
   const limits = { forMs: times.transfer, isOver: () => interruption.cause() !== undefined };
   try {
-    await untilAnswered(() => client.storeArtefact(name, path, digest), limits);
-    const stored = await untilAnswered(() => client.artefactDigest(name), limits);
+    await retryUntilAnswered(() => client.storeArtefact(name, path, digest), limits);
+    const stored = await retryUntilAnswered(() => client.artefactDigest(name), limits);
     if (stored === digest) return digest;
     throw refuse(`stored digest ${digest} but read back ${stored}`);
   } catch (error) {
-    if (error instanceof Refused) throw error;
+    if (error instanceof OperationRefused) throw error;
     throw refuse(errorMessage(error));
   }
 }

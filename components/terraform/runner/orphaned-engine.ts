@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { processStart } from '../../../runtime/process-identity.js';
-import { processesOfSession } from './process-session.js';
+import { listSessionProcesses } from './process-session.js';
 import type { Interruption } from './interruption.js';
 
 /** How often to check whether the engine is still running. */
-const LOOK_MS = 200;
+const POLL_MS = 200;
 
 /** An engine whose runner is dead. */
 export interface OrphanedEngine {
@@ -25,11 +25,11 @@ export interface OrphanedEngine {
 }
 
 /** Waits for an orphaned engine to exit. Forwards an interrupt once, and a kill order (T7.7). */
-export async function orphanedEngine(options: OrphanedEngine): Promise<void> {
+export async function waitForOrphanedEngine(options: OrphanedEngine): Promise<void> {
   const { engine, leader, interruption, wasInterrupted, noteInterrupt, killAfterMs } = options;
   let interruptedAt: number | undefined;
   for (;;) {
-    const processes = await living(engine, leader);
+    const processes = await findLiveProcesses(engine, leader);
     if (processes.length === 0) return;
     if (interruption.cause() !== undefined && interruptedAt === undefined) {
       interruptedAt = Date.now();
@@ -39,12 +39,12 @@ export async function orphanedEngine(options: OrphanedEngine): Promise<void> {
     const isDue =
       interruptedAt !== undefined && Date.now() >= interruptedAt + (order?.afterMs ?? killAfterMs);
     if (isDue && order !== undefined) signal(processes, 'SIGKILL');
-    await sleep(LOOK_MS);
+    await sleep(POLL_MS);
   }
 }
 
-async function living(engine: OrphanedEngine['engine'], leader: number): Promise<number[]> {
-  if (engine === undefined) return processesOfSession(leader);
+async function findLiveProcesses(engine: OrphanedEngine['engine'], leader: number): Promise<number[]> {
+  if (engine === undefined) return listSessionProcesses(leader);
   return (await processStart(engine.pid)) === engine.startTime ? [engine.pid] : [];
 }
 

@@ -13,15 +13,15 @@ import {
 } from '../../../api/terraform/runner-order.js';
 import { writeDurably } from '../shared/durable-files.js';
 import { openServerRequests } from '../shared/server-requests.js';
-import { untilAnswered } from './retry.js';
-import { writeOrder } from './start.js';
+import { retryUntilAnswered } from './retry.js';
+import { writeRunnerOrder } from './start.js';
 
 /**
  * Creates the operation folder in a pod, if the environment names an operation.
  *
  * @throws ServerRefused; ServerUnavailable if the server was unavailable for too long
  */
-export async function makePodFolder(folder: string, env: NodeJS.ProcessEnv): Promise<void> {
+export async function createPodFolder(folder: string, env: NodeJS.ProcessEnv): Promise<void> {
   const id = env[POD_VARIABLES.operation];
   const url = env[POD_VARIABLES.url];
   const tokenFile = env[POD_VARIABLES.tokenFile];
@@ -33,7 +33,7 @@ export async function makePodFolder(folder: string, env: NodeJS.ProcessEnv): Pro
   const path = `${OPERATIONS_PATH}/`;
   const requests = await openServerRequests({ server, token, path, digestHeader: DIGEST_HEADER });
   try {
-    const { operation } = await untilAnswered(() => requests.json<OperationView>('GET', id), {
+    const { operation } = await retryUntilAnswered(() => requests.json<OperationView>('GET', id), {
       forMs: times.begin ?? RUNNER_TIMES.begin,
       isOver: () => false,
     });
@@ -46,7 +46,7 @@ export async function makePodFolder(folder: string, env: NodeJS.ProcessEnv): Pro
       passEnvironment: ['*'],
       times,
     };
-    await writeOrder(folder, order);
+    await writeRunnerOrder(folder, order);
   } finally {
     requests.close();
   }

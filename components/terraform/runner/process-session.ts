@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseProcStat } from '../../../runtime/process-identity.js';
 
 /** How often to check whether a process has exited. */
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 /**
  * Lists the processes of a session, excluding its leader: all descendants of the leader, including orphans, except
@@ -14,8 +14,8 @@ const LOOK_MS = 50;
  * @param leader the leader's PID. If the caller is PID 1, as in a container, all processes count as part of its
  *   session.
  */
-export async function processesOfSession(leader: number): Promise<number[]> {
-  if (process.platform !== 'linux') return processesOfGroup(leader);
+export async function listSessionProcesses(leader: number): Promise<number[]> {
+  if (process.platform !== 'linux') return listGroupProcesses(leader);
   const names = await readdir('/proc');
   const found = await Promise.all(
     names
@@ -23,14 +23,14 @@ export async function processesOfSession(leader: number): Promise<number[]> {
       .map(async (name): Promise<number[]> => {
         const stat = parseProcStat(await readFile(`/proc/${name}/stat`, 'utf8').catch(() => ''));
         if (stat === undefined || stat.state === 'Z' || stat.state === 'X') return [];
-        const isOfAll = leader === 1 && process.pid === 1;
-        return isOfAll || stat.session === leader ? [Number(name)] : [];
+        const isInitProcess = leader === 1 && process.pid === 1;
+        return isInitProcess || stat.session === leader ? [Number(name)] : [];
       }),
   );
   return found.flat().filter((pid) => pid !== leader && pid !== process.pid);
 }
 
-const processesOfGroup = (group: number): Promise<number[]> =>
+const listGroupProcesses = (group: number): Promise<number[]> =>
   new Promise((resolve) => {
     execFile('ps', ['-axo', 'pid=,pgid=,stat='], (error, stdout) => {
       const rows = error === null ? stdout.trim().split('\n') : [];
@@ -44,11 +44,11 @@ const processesOfGroup = (group: number): Promise<number[]> =>
 
 /** Whether a process is a session leader, so that its descendants can be distinguished from other processes. */
 export async function isSessionLeader(pid: number): Promise<boolean> {
-  if (process.platform !== 'linux') return pid === process.pid && pid === (await groupOf(pid));
+  if (process.platform !== 'linux') return pid === process.pid && pid === (await readProcessGroup(pid));
   return parseProcStat(await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => ''))?.session === pid;
 }
 
-const groupOf = (pid: number): Promise<number> =>
+const readProcessGroup = (pid: number): Promise<number> =>
   new Promise((resolve) => {
     execFile('ps', ['-o', 'pgid=', '-p', String(pid)], (error, stdout) =>
       resolve(error === null ? Number(stdout) : 0),
@@ -61,19 +61,19 @@ const groupOf = (pid: number): Promise<number> =>
  * @returns the number of processes found
  */
 export async function endSession(leader: number, graceMs: number): Promise<number> {
-  const first = await processesOfSession(leader);
+  const first = await listSessionProcesses(leader);
   signalAll(first, 'SIGTERM');
   const deadline = Date.now() + graceMs;
   let left = first;
   while (left.length > 0 && Date.now() < deadline) {
-    await sleep(LOOK_MS);
-    left = await processesOfSession(leader);
+    await sleep(POLL_MS);
+    left = await listSessionProcesses(leader);
   }
   // A process that starts while others are being killed is caught in the next iteration.
   while (left.length > 0) {
     signalAll(left, 'SIGKILL');
-    await sleep(LOOK_MS);
-    left = await processesOfSession(leader);
+    await sleep(POLL_MS);
+    left = await listSessionProcesses(leader);
   }
   return first.length;
 }

@@ -2,8 +2,8 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { exists } from '../shared/durable-files.js';
-import type { Context, ReadyEngine } from './context.js';
-import { initialize } from './engine-setup.js';
+import type { OperationContext, ReadyEngine } from './context.js';
+import { initializeEngine } from './engine-setup.js';
 import { fetchArtefact } from './inputs.js';
 import { LOCK_FILE } from './work-folder.js';
 
@@ -18,15 +18,15 @@ const ENTRY = /^provider "([^"]+)" \{$[^]*?^\}$/gm;
  *
  * @throws OperationRefused `InitFailed`
  */
-export async function installProviders(context: Context, engine: ReadyEngine): Promise<void> {
+export async function installProviders(context: OperationContext, engine: ReadyEngine): Promise<void> {
   const path = join(engine.folder, LOCK_FILE);
   if (context.order.operation.kind === 'apply') {
     if (!(await fetchArtefact(context, 'planLockFile', path))) await rm(path, { force: true });
-    return initialize(context, engine, { isLocked: true });
+    return initializeEngine(context, engine, { isLocked: true });
   }
   const isInherited = !(await exists(path)) && (await fetchArtefact(context, 'lockFile', path));
   try {
-    await initialize(context, engine, { isLocked: false });
+    await initializeEngine(context, engine, { isLocked: false });
   } catch (error) {
     const outdated = context.progress
       .diagnostics()
@@ -38,6 +38,6 @@ export async function installProviders(context: Context, engine: ReadyEngine): P
       locks.replace(ENTRY, (entry, provider: string) => (outdated.includes(provider) ? '' : entry)),
     );
     context.progress.forgetDiagnostics();
-    await initialize(context, engine, { isLocked: false });
+    await initializeEngine(context, engine, { isLocked: false });
   }
 }

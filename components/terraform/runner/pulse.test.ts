@@ -3,11 +3,11 @@ import { appendFile, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { secretsOf } from '../../../api/core/redact.js';
-import { followEngine } from '../../../api/terraform/apply-progress.js';
+import { createSecretRedactor } from '../../../api/core/redact.js';
+import { trackEngineProgress } from '../../../api/terraform/apply-progress.js';
 import type { SyncAnswer, SyncRequest } from '../../../api/terraform/operation.js';
 import { createInterruption } from './interruption.js';
-import { startPulse } from './pulse.js';
+import { startRunnerHeartbeat } from './pulse.js';
 
 const EVERY_MS = 5000;
 
@@ -15,11 +15,11 @@ it('reports the start of a resource change immediately, and everything else at t
   const folder = await mkdtemp(join(tmpdir(), 'drover-pulse-'));
   onTestFinished(() => rm(folder, { recursive: true, force: true }));
   const paths = { out: join(folder, 'out'), err: join(folder, 'err') };
-  const said: { at: number; moves: SyncRequest['moves'] }[] = [];
-  const pulse = startPulse({
+  const syncs: { at: number; moves: SyncRequest['moves'] }[] = [];
+  const pulse = startRunnerHeartbeat({
     client: {
       sync: ({ moves, log }): Promise<SyncAnswer> => {
-        said.push({ at: Date.now(), moves });
+        syncs.push({ at: Date.now(), moves });
         const bytes = (stream: 'out' | 'err'): number =>
           (log[stream]?.offset ?? 0) + Buffer.byteLength(log[stream]?.text ?? '');
         return Promise.resolve({ log: { out: bytes('out'), err: bytes('err') }, control: {} });
@@ -28,13 +28,13 @@ it('reports the start of a resource change immediately, and everything else at t
     runner: { hostId: 'h', bootId: 'b', pid: 1, startTime: '1' },
     paths,
     everyMs: EVERY_MS,
-    progress: followEngine(String),
-    redact: secretsOf().redact,
+    progress: trackEngineProgress(String),
+    redact: createSecretRedactor().redact,
     interruption: createInterruption(),
     onFailure: () => undefined,
   });
   onTestFinished(() => pulse.stop());
-  await expect.poll(() => said.length, { timeout: 5000 }).toBe(1);
+  await expect.poll(() => syncs.length, { timeout: 5000 }).toBe(1);
   const hook = (type: string) =>
     `${JSON.stringify({
       '@level': 'info',
@@ -45,10 +45,10 @@ it('reports the start of a resource change immediately, and everything else at t
       },
     })}\n`;
   await appendFile(paths.out, hook('apply_start'));
-  await expect.poll(() => said.length, { timeout: EVERY_MS - 1000 }).toBe(2);
-  expect(said[1]?.moves).toMatchObject([{ address: 'a.b', action: 'create', status: 'applying' }]);
+  await expect.poll(() => syncs.length, { timeout: EVERY_MS - 1000 }).toBe(2);
+  expect(syncs[1]?.moves).toMatchObject([{ address: 'a.b', action: 'create', status: 'applying' }]);
   // A completion can wait: until it is reported, the resource is correctly treated as in doubt.
   await appendFile(paths.out, hook('apply_complete'));
-  await expect.poll(() => said.length, { timeout: EVERY_MS + 5000 }).toBe(3);
-  expect(said[2]!.at - said[1]!.at).toBeGreaterThanOrEqual(EVERY_MS - 500);
+  await expect.poll(() => syncs.length, { timeout: EVERY_MS + 5000 }).toBe(3);
+  expect(syncs[2]!.at - syncs[1]!.at).toBeGreaterThanOrEqual(EVERY_MS - 500);
 });

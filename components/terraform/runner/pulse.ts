@@ -20,7 +20,7 @@ import { createLineReader } from './line-reader.js';
 import { createLogSender } from './log-sender.js';
 import type { ServerClient } from './server-client.js';
 
-export interface PulseOptions {
+export interface RunnerHeartbeatOptions {
   client: Pick<ServerClient, 'sync'>;
   runner: RunnerIdentity;
   paths: Pick<FolderPaths, 'out' | 'err'>;
@@ -32,10 +32,10 @@ export interface PulseOptions {
   /**
    * Called with the number of consecutive failures when a heartbeat fails, and with 0 on the first success after that.
    */
-  onFailure: (error: unknown, inARow: number) => void;
+  onFailure: (error: unknown, consecutiveFailures: number) => void;
 }
 
-export interface Pulse {
+export interface RunnerHeartbeat {
   /** Reported with the next heartbeat. */
   step: OperationStep;
   /** Reads the rest of the engine's output. Call it after the engine has exited. */
@@ -50,25 +50,25 @@ export interface Pulse {
 }
 
 /** How many times the engine's output is polled between two heartbeats. */
-const LOOKS = 5;
+const POLLS_PER_BEAT = 5;
 
 /** The longest UTF-8 character in bytes. A full part may be up to this much shorter than the limit. */
-const WIDEST_CHARACTER = 4;
+const MAX_CHARACTER_BYTES = 4;
 
 /**
  * Starts the heartbeat. A failed heartbeat does not stop the operation, because only `begin` decides whether it may
  * proceed.
  */
-export function startPulse(options: PulseOptions): Pulse {
+export function startRunnerHeartbeat(options: RunnerHeartbeatOptions): RunnerHeartbeat {
   const { client, runner, paths, progress, redact, interruption, everyMs, onFailure } = options;
   const logs = { out: createLogSender(paths.out, redact), err: createLogSender(paths.err, redact) };
   const lines = createLineReader(paths.out, MAX_LOG_LINE_BYTES);
   /** The moves that the server has not confirmed yet, keyed by action and address. */
-  const waiting = new Map<string, ResourceMove>();
-  const told = new Set<string>();
+  const unconfirmed = new Map<string, ResourceMove>();
+  const seen = new Set<string>();
   let isStopped = false;
   let failures = 0;
-  let inTurn: Promise<unknown> = Promise.resolve();
+  let queue: Promise<unknown> = Promise.resolve();
 
   /** Reads the engine's output since the previous read. */
   async function read(isOver: boolean): Promise<void> {
@@ -78,9 +78,9 @@ export function startPulse(options: PulseOptions): Pulse {
         const move = progress.line(line);
         if (move === undefined) continue;
         const name = `${move.action} ${move.address}`;
-        if (!told.has(name) && told.size >= MAX_RESOURCE_ROWS) continue;
-        told.add(name);
-        waiting.set(name, { ...move, ...(move.id !== undefined && { id: redact(move.id) }) });
+        if (!seen.has(name) && seen.size >= MAX_RESOURCE_ROWS) continue;
+        seen.add(name);
+        unconfirmed.set(name, { ...move, ...(move.id !== undefined && { id: redact(move.id) }) });
       }
       if (next.length === 0) return;
     }
@@ -88,40 +88,40 @@ export function startPulse(options: PulseOptions): Pulse {
 
   async function beat(isOver: boolean): Promise<{ hasLog: boolean; isFull: boolean }> {
     await read(isOver);
-    const moves = [...waiting.values()];
+    const moves = [...unconfirmed.values()];
     const log: Partial<Record<LogStream, StreamPart>> = {};
-    let room = MAX_SYNC_BYTES;
+    let remainingBytes = MAX_SYNC_BYTES;
     for (const stream of LOG_STREAMS) {
-      const part = room > 0 ? await logs[stream].part(room, isOver) : undefined;
+      const part = remainingBytes > 0 ? await logs[stream].part(remainingBytes, isOver) : undefined;
       if (part === undefined) continue;
       log[stream] = part;
-      room -= Buffer.byteLength(part.text);
+      remainingBytes -= Buffer.byteLength(part.text);
     }
-    const request: SyncRequest = { runner, step: pulse.step, log, moves };
+    const request: SyncRequest = { runner, step: heartbeat.step, log, moves };
     const interrupted = interruption.cause();
     if (interrupted !== undefined) request.interrupted = interrupted;
     const answer = await client.sync(request);
     for (const move of moves) {
       const name = `${move.action} ${move.address}`;
-      if (waiting.get(name) === move) waiting.delete(name);
+      if (unconfirmed.get(name) === move) unconfirmed.delete(name);
     }
     for (const stream of LOG_STREAMS) await logs[stream].confirm(answer.log[stream]);
-    obey(answer.control, interruption);
-    return { hasLog: Object.keys(log).length > 0, isFull: room < WIDEST_CHARACTER };
+    applyControl(answer.control, interruption);
+    return { hasLog: Object.keys(log).length > 0, isFull: remainingBytes < MAX_CHARACTER_BYTES };
   }
 
   /** Serializes reads and heartbeats. */
-  function inOrder<T>(work: () => Promise<T>): Promise<T> {
-    const next = inTurn.then(work);
-    inTurn = next.catch(() => undefined);
+  function serialize<T>(work: () => Promise<T>): Promise<T> {
+    const next = queue.then(work);
+    queue = next.catch(() => undefined);
     return next;
   }
 
-  const pulse: Pulse = {
+  const heartbeat: RunnerHeartbeat = {
     step: 'fetching',
-    readOutput: () => inOrder(() => read(true)),
+    readOutput: () => serialize(() => read(true)),
     async finish() {
-      while ((await inOrder(() => beat(true))).hasLog);
+      while ((await serialize(() => beat(true))).hasLog);
     },
     async stop() {
       isStopped = true;
@@ -135,14 +135,14 @@ export function startPulse(options: PulseOptions): Pulse {
     while (!isStopped) {
       const began = Date.now();
       try {
-        while ((await inOrder(() => beat(false))).isFull && !isStopped);
+        while ((await serialize(() => beat(false))).isFull && !isStopped);
         if (failures > 0) onFailure(undefined, 0);
         failures = 0;
       } catch (error) {
         failures += 1;
         onFailure(error, failures);
       }
-      await rest(began + everyMs);
+      await waitForNextBeat(began + everyMs);
     }
   })();
 
@@ -150,20 +150,20 @@ export function startPulse(options: PulseOptions): Pulse {
    * Waits for the next heartbeat. Returns early when the engine starts changing a resource, because if the host is
    * lost, nothing else can report that.
    */
-  async function rest(until: number): Promise<void> {
+  async function waitForNextBeat(until: number): Promise<void> {
     while (!isStopped && Date.now() < until) {
       const left = until - Date.now();
-      const ms = failures > 0 ? left : Math.min(left, everyMs / LOOKS);
+      const ms = failures > 0 ? left : Math.min(left, everyMs / POLLS_PER_BEAT);
       await sleep(ms, undefined, { signal: stopped.signal }).catch(() => undefined);
       // If this read fails, the next heartbeat retries it and reports the error.
-      if (!isStopped && failures === 0) await inOrder(() => read(false)).catch(() => undefined);
-      if ([...waiting.values()].some(({ status }) => status === 'applying')) return;
+      if (!isStopped && failures === 0) await serialize(() => read(false)).catch(() => undefined);
+      if ([...unconfirmed.values()].some(({ status }) => status === 'applying')) return;
     }
   }
-  return pulse;
+  return heartbeat;
 }
 
-function obey({ interrupt, kill }: Control, interruption: Interruption): void {
+function applyControl({ interrupt, kill }: Control, interruption: Interruption): void {
   if (interrupt !== undefined) interruption.interrupt(interrupt);
   if (kill !== undefined) interruption.kill(kill);
 }

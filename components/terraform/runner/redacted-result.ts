@@ -5,10 +5,10 @@ import type { OperationResult } from '../../../api/terraform/operation-result.js
  * Redacts secrets from the free-text fields of a result (T5.5). Other fields are left alone, because a secret may be a
  * word such as `create`.
  */
-export function redactedResult(result: OperationResult, redact: Redactor): OperationResult {
+export function redactOperationResult(result: OperationResult, redact: Redactor): OperationResult {
   const { end, diagnostics, moves, inDoubt } = result;
-  const withId = <T extends { id?: string }>(row: T): T =>
-    row.id === undefined ? row : { ...row, id: redact(row.id) };
+  const withId = <T extends { id?: string }>(item: T): T =>
+    item.id === undefined ? item : { ...item, id: redact(item.id) };
   return {
     ...result,
     end: end.kind === 'refused' ? { ...end, message: redact(end.message) } : end,

@@ -1,7 +1,7 @@
 import type { Refusal } from '../../../api/core/refusal.js';
 
 /** Ends an operation before its main step has started, so nothing was changed. */
-export class Refused extends Error {
+export class OperationRefused extends Error {
   override readonly name = 'Refused';
   readonly reason: string;
 
@@ -12,7 +12,7 @@ export class Refused extends Error {
 }
 
 /** Returns the value, or throws if it is a refusal. @throws OperationRefused */
-export function orRefused<T extends object>(value: T | Refusal): T {
-  if ('reason' in value && 'message' in value) throw new Refused(value);
+export function throwIfRefusal<T extends object>(value: T | Refusal): T {
+  if ('reason' in value && 'message' in value) throw new OperationRefused(value);
   return value;
 }

@@ -11,14 +11,14 @@ const MAX_PAUSE_MS = 5000;
  * @param isOver stops retrying early when it returns true
  * @throws ServerRefused immediately, or the last error when the time is up
  */
-export async function untilAnswered<T>(
-  ask: () => Promise<T>,
+export async function retryUntilAnswered<T>(
+  request: () => Promise<T>,
   { forMs, isOver = () => false }: { forMs: number; isOver?: () => boolean },
 ): Promise<T> {
   const deadline = Date.now() + forMs;
   for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(2 * pause, MAX_PAUSE_MS)) {
     try {
-      return await ask();
+      return await request();
     } catch (error) {
       if (error instanceof ServerRefused || isOver() || Date.now() + pause > deadline) throw error;
       await sleep(pause);

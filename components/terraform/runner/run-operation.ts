@@ -16,32 +16,32 @@ import { MAX_RESOURCE_ROWS } from '../../../api/terraform/bounds.js';
 import type { EngineIdentity } from '../../../api/terraform/engine.js';
 import type { EngineEnd, OperationEnd, OperationResult } from '../../../api/terraform/operation-result.js';
 import { endSession, isSessionLeader } from './process-session.js';
-import type { Context, ReadyEngine } from './context.js';
-import { deliver } from './deliver.js';
+import type { OperationContext, ReadyEngine } from './context.js';
+import { deliverOutcome } from './deliver.js';
 import { checkStateVersion, findEngine } from './engine-setup.js';
-import { engineEnvironment, makeEngineHome } from './environment.js';
-import { begin, refuseInterrupted } from './fence.js';
+import { buildEngineEnvironment, createEngineHome } from './environment.js';
+import { acquireStartPermit, throwIfInterrupted } from './fence.js';
 import { writeDurably } from '../shared/durable-files.js';
 import { fetchArtefact, fetchState, fetchVariables } from './inputs.js';
-import { makeApply, STATE_FILE, type MadeApply, type StateBefore } from './make-apply.js';
-import { makePlan, type MadePlan } from './make-plan.js';
+import { runApplyStep, STATE_FILE, type ApplyStepResult, type StateBefore } from './make-apply.js';
+import { runPlanStep, type PlanStepResult } from './make-plan.js';
 import { installProviders } from './providers.js';
-import { redactedResult } from './redacted-result.js';
-import { Refused } from './refused.js';
+import { redactOperationResult } from './redacted-result.js';
+import { OperationRefused } from './refused.js';
 import { withShortTemp } from './short-temp.js';
 import { readStateInstances } from './state-file.js';
-import { makeWorkFolder, noteSource, takeOverFolder, writeVariables } from './work-folder.js';
+import { createWorkFolder, recordWorkFolderInputs, reusePlanFolder, writeVariables } from './work-folder.js';
 
 /** What is known about an operation so far. */
-interface Found {
+interface PartialResult {
   /** The leader of the engine's session. Undefined if the runner is not a session leader. */
   leader?: number;
   engine?: EngineIdentity;
   begunAt?: string;
   /** Whether the engine's main step may have been started. */
   isSpawning: boolean;
-  plan?: MadePlan;
-  apply?: MadeApply;
+  plan?: PlanStepResult;
+  apply?: ApplyStepResult;
   before?: StateBefore;
 }
 
@@ -50,31 +50,32 @@ interface Found {
  *
  * @throws ServerAway if the server was unavailable for too long. All data stays in the folder.
  */
-export async function runOperation(context: Context): Promise<OperationResult> {
-  const { paths, pulse, runner, client, log, times } = context;
-  const found: Found = { isSpawning: false };
+export async function runOperation(context: OperationContext): Promise<OperationResult> {
+  const { paths, heartbeat, runner, client, log, times } = context;
+  const found: PartialResult = { isSpawning: false };
   if (await isSessionLeader(runner.pid)) found.leader = runner.pid;
   let end: OperationEnd;
   try {
-    end = { kind: 'engine', end: await withShortTemp(paths.temp, (temp) => carryOut(context, found, temp)) };
+    end = { kind: 'engine', end: await withShortTemp(paths.temp, (temp) => runSteps(context, found, temp)) };
   } catch (error) {
-    end = endOfError(error, found);
+    end = classifyError(error, found);
     log.error({ err: error }, 'the operation ended early');
   }
   const left = found.leader === undefined ? 0 : await endSession(found.leader, times.endSession);
-  await pulse.readOutput();
-  const result = resultOf(context, found, end, left + (found.apply?.leftProcesses ?? 0));
+  await heartbeat.readOutput();
+  const result = buildResult(context, found, end, left + (found.apply?.leftProcesses ?? 0));
   await writeDurably(paths.result, JSON.stringify(result)).catch((error: unknown) =>
     log.error({ err: error }, 'cannot write the result to the operation folder; sending it anyway'),
   );
   const statePath = found.apply?.statePath ?? paths.state;
-  await deliver(context, { state: result.state, statePath, say: () => client.result(result) });
+  await deliverOutcome(context, { state: result.state, statePath, report: () => client.result(result) });
   return result;
 }
 
 /** Classifies an error. Before the main step nothing was changed; after it has started, the effect is unknown. */
-function endOfError(error: unknown, { isSpawning }: Found): OperationEnd {
-  if (error instanceof Refused) return { kind: 'refused', reason: error.reason, message: error.message };
+function classifyError(error: unknown, { isSpawning }: PartialResult): OperationEnd {
+  if (error instanceof OperationRefused)
+    return { kind: 'refused', reason: error.reason, message: error.message };
   if (isSpawning) return { kind: 'runnerLost', spawning: true };
   return {
     kind: 'refused',
@@ -83,80 +84,95 @@ function endOfError(error: unknown, { isSpawning }: Found): OperationEnd {
   };
 }
 
-async function carryOut(context: Context, found: Found, temp: string): Promise<EngineEnd> {
+async function runSteps(context: OperationContext, found: PartialResult, temp: string): Promise<EngineEnd> {
   const { order, paths } = context;
   const isApply = order.operation.kind === 'apply';
   const variables = await fetchVariables(context);
   const { identity, program } = await findEngine(context);
   found.engine = identity;
-  await makeEngineHome(paths, order);
-  refuseInterrupted(context);
-  const reused = isApply ? await takeOverFolder(context, identity.digest) : undefined;
-  const folder = reused ?? (await makeWorkFolder(context));
-  const env = engineEnvironment({
+  await createEngineHome(paths, order);
+  throwIfInterrupted(context);
+  const reused = isApply ? await reusePlanFolder(context, identity.digest) : undefined;
+  const folder = reused ?? (await createWorkFolder(context));
+  const env = buildEngineEnvironment({
     paths: { ...paths, temp },
     passed: order.passEnvironment,
     variables,
     own: context.env,
   });
   const engine: ReadyEngine = { identity, program, env, folder };
-  const before = await bringState(context, folder);
+  const before = await restoreState(context, folder);
   found.before = before;
   const facts = before.file.kind === 'whole' ? before.file.facts : { lineage: '', serial: 0 };
   checkStateVersion(identity, before.file.kind === 'whole' ? before.file.facts : undefined);
-  if (isApply) refuseStale(context, facts);
+  if (isApply) throwIfStateChanged(context, facts);
   if (reused === undefined) await installProviders(context, engine);
-  refuseInterrupted(context);
+  throwIfInterrupted(context);
   if (isApply) await restorePlan(context);
-  found.begunAt = await begin(context, { engine: identity, lineage: facts.lineage, serial: facts.serial });
+  found.begunAt = await acquireStartPermit(context, {
+    engine: identity,
+    lineage: facts.lineage,
+    serial: facts.serial,
+  });
   found.isSpawning = isApply;
   if (isApply) {
-    found.apply = await makeApply(context, engine, before, found.leader);
+    found.apply = await runApplyStep(context, engine, before, found.leader);
     return found.apply.end;
   }
-  found.plan = await makePlan(context, engine, await writeVariables(context, variables));
+  found.plan = await runPlanStep(context, engine, await writeVariables(context, variables));
   const lockDigest = found.plan.written?.planLockFile;
   if (found.plan.facts !== undefined)
-    await noteSource(context, { lockDigest, engineDigest: identity.digest });
+    await recordWorkFolderInputs(context, { lockDigest, engineDigest: identity.digest });
   return found.plan.end;
 }
 
 /** Downloads the latest final state to where the engine expects it. @throws OperationRefused `FetchFailed` */
-async function bringState(context: Context, folder: string): Promise<StateBefore> {
+async function restoreState(context: OperationContext, folder: string): Promise<StateBefore> {
   const path = join(folder, STATE_FILE);
   await rm(path, { force: true });
   const digest = await fetchState(context, path);
   const { file, known } = await readStateInstances(path);
   if (file.kind === 'torn') {
-    throw new Refused({ reason: 'FetchFailed', message: `the stored state is incomplete: ${file.problem}` });
+    throw new OperationRefused({
+      reason: 'FetchFailed',
+      message: `the stored state is incomplete: ${file.problem}`,
+    });
   }
   if (file.kind === 'whole' && file.digest !== digest) {
-    throw new Refused({ reason: 'FetchFailed', message: 'the state changed while it was being read' });
+    throw new OperationRefused({
+      reason: 'FetchFailed',
+      message: 'the state changed while it was being read',
+    });
   }
   return { file, known };
 }
 
 /** @throws OperationRefused `StaleState` if the plan was created from a different state */
-function refuseStale({ order }: Context, found: { lineage: string; serial: number }): void {
+function throwIfStateChanged({ order }: OperationContext, found: { lineage: string; serial: number }): void {
   const { lineage, serial } = order.operation;
   if (found.lineage === lineage && found.serial === serial) return;
   const name = (each: { lineage: string; serial: number }): string =>
     each.lineage === '' ? 'no state' : `lineage ${each.lineage}, serial ${each.serial}`;
-  throw new Refused({
+  throw new OperationRefused({
     reason: 'StaleState',
     message: `the plan was created from ${name({ lineage, serial })}, but the workspace now has ${name(found)}`,
   });
 }
 
 /** Downloads the plan file. @throws OperationRefused `FetchFailed` */
-async function restorePlan(context: Context): Promise<void> {
-  context.pulse.step = 'restoring_plan';
+async function restorePlan(context: OperationContext): Promise<void> {
+  context.heartbeat.step = 'restoring_plan';
   if (await fetchArtefact(context, 'planFile', context.paths.plan)) return;
-  throw new Refused({ reason: 'FetchFailed', message: 'the operation has no plan' });
+  throw new OperationRefused({ reason: 'FetchFailed', message: 'the operation has no plan' });
 }
 
-function resultOf(context: Context, found: Found, end: OperationEnd, leftProcesses: number): OperationResult {
-  const { order, runner, interruption, pulse, progress, secrets } = context;
+function buildResult(
+  context: OperationContext,
+  found: PartialResult,
+  end: OperationEnd,
+  leftProcesses: number,
+): OperationResult {
+  const { order, runner, interruption, heartbeat, progress, secrets } = context;
   const { engine, begunAt, plan, apply } = found;
   const interrupted = interruption.cause();
   const result: OperationResult = {
@@ -165,7 +181,7 @@ function resultOf(context: Context, found: Found, end: OperationEnd, leftProcess
     runner,
     ...(engine !== undefined && { engine }),
     end: end,
-    step: pulse.step,
+    step: heartbeat.step,
     ...(interrupted !== undefined && { interrupted }),
     diagnostics: progress.diagnostics(),
     ...(apply !== undefined && {
@@ -181,5 +197,5 @@ function resultOf(context: Context, found: Found, end: OperationEnd, leftProcess
     leftProcesses,
     ...(begunAt !== undefined && { begunAt }),
   };
-  return redactedResult(result, secrets.redact);
+  return redactOperationResult(result, secrets.redact);
 }

@@ -1,18 +1,18 @@
 import type { Logger } from 'pino';
-import { secretsOf } from '../../../api/core/redact.js';
-import { followEngine } from '../../../api/terraform/apply-progress.js';
+import { createSecretRedactor } from '../../../api/core/redact.js';
+import { trackEngineProgress } from '../../../api/terraform/apply-progress.js';
 import type { RunnerIdentity } from '../../../api/terraform/operation-terms.js';
-import { timesOf } from '../../../api/terraform/runner-order.js';
+import { resolveRunnerTimes } from '../../../api/terraform/runner-order.js';
 import { bootId, processStart } from '../../../runtime/process-identity.js';
 import { ServerAway } from './deliver.js';
-import { folderPaths, readOrder } from './folder.js';
+import { folderPaths, readRunnerOrder } from './folder.js';
 import { writeOnce } from '../shared/durable-files.js';
 import { createInterruption, interruptOnSignals } from './interruption.js';
-import { startPulse } from './pulse.js';
+import { startRunnerHeartbeat } from './pulse.js';
 import { runOperation } from './run-operation.js';
 import { createServerClient } from './server-client.js';
 
-export interface RunOptions {
+export interface RunnerProcessOptions {
   folder: string;
   log: Logger;
   env: NodeJS.ProcessEnv;
@@ -25,21 +25,26 @@ export interface RunOptions {
  *
  * @returns the process exit code
  */
-export async function run({ folder, log, env, process }: RunOptions): Promise<0 | 1> {
+export async function claimAndRunOperation({
+  folder,
+  log,
+  env,
+  process,
+}: RunnerProcessOptions): Promise<0 | 1> {
   const paths = folderPaths(folder);
-  const order = await readOrder(paths);
-  const runner = await identityOf(order.hostId, process.pid);
+  const order = await readRunnerOrder(paths);
+  const runner = await readRunnerIdentity(order.hostId, process.pid);
   if (!(await writeOnce(paths.lock, JSON.stringify(runner)))) {
     log.info('another runner owns this operation');
     return 0;
   }
   const interruption = createInterruption();
   interruptOnSignals(interruption, process);
-  const times = timesOf(order);
+  const times = resolveRunnerTimes(order);
   const client = await createServerClient(order);
-  const secrets = secretsOf();
-  const progress = followEngine(secrets.redact);
-  const pulse = startPulse({
+  const secrets = createSecretRedactor();
+  const progress = trackEngineProgress(secrets.redact);
+  const heartbeat = startRunnerHeartbeat({
     client,
     runner,
     paths,
@@ -47,9 +52,10 @@ export async function run({ folder, log, env, process }: RunOptions): Promise<0 
     interruption,
     redact: (text) => secrets.redact(text),
     everyMs: times.sync,
-    onFailure: (error, inARow) => {
-      if (inARow === 1) log.warn({ err: error }, 'the state server is not responding; retrying every second');
-      if (inARow === 0) log.info('the state server is responding again');
+    onFailure: (error, consecutiveFailures) => {
+      if (consecutiveFailures === 1)
+        log.warn({ err: error }, 'the state server is not responding; retrying every second');
+      if (consecutiveFailures === 0) log.info('the state server is responding again');
     },
   });
   try {
@@ -60,7 +66,7 @@ export async function run({ folder, log, env, process }: RunOptions): Promise<0 
       runner,
       client,
       interruption,
-      pulse,
+      heartbeat,
       progress,
       secrets,
       log,
@@ -75,12 +81,12 @@ export async function run({ folder, log, env, process }: RunOptions): Promise<0 
     );
     return 1;
   } finally {
-    await pulse.stop();
+    await heartbeat.stop();
     client.close();
   }
 }
 
-async function identityOf(hostId: string, pid: number): Promise<RunnerIdentity> {
+async function readRunnerIdentity(hostId: string, pid: number): Promise<RunnerIdentity> {
   const [boot, startTime] = await Promise.all([bootId(), processStart(pid)]);
   return { hostId, bootId: boot, pid, startTime: startTime ?? '' };
 }

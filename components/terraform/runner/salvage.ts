@@ -6,29 +6,39 @@
  */
 import type { Logger } from 'pino';
 import { parseJson } from '../../../api/core/json.js';
-import { secretsOf } from '../../../api/core/redact.js';
-import { followEngine } from '../../../api/terraform/apply-progress.js';
+import { createSecretRedactor } from '../../../api/core/redact.js';
+import { trackEngineProgress } from '../../../api/terraform/apply-progress.js';
 import { MAX_RESOURCE_ROWS } from '../../../api/terraform/bounds.js';
 import type { DeathProof, OperationRecord } from '../../../api/terraform/operation.js';
 import type { FoundState, InDoubt, OperationResult } from '../../../api/terraform/operation-result.js';
 import type { Digest, RunnerIdentity, Variable } from '../../../api/terraform/operation-terms.js';
-import { timesOf, type RunnerOrder, type RunnerTimes } from '../../../api/terraform/runner-order.js';
-import { secretTexts } from '../../../api/terraform/variables.js';
+import {
+  resolveRunnerTimes,
+  type RunnerOrder,
+  type RunnerTimes,
+} from '../../../api/terraform/runner-order.js';
+import { collectSecretValues } from '../../../api/terraform/variables.js';
 import { endSession } from './process-session.js';
-import { deliver, insist, type Ending } from './deliver.js';
-import { folderPaths, readOrder, readText, type FolderContent, type FolderPaths } from './folder.js';
+import { deliverOutcome, retryDelivery, type OperationDelivery } from './deliver.js';
+import {
+  folderPaths,
+  readRunnerOrder,
+  readTextIfExists,
+  type FolderContent,
+  type FolderPaths,
+} from './folder.js';
 import { writeOnce } from '../shared/durable-files.js';
 import { createInterruption, type Interruption } from './interruption.js';
-import { lookAtRunner } from './look.js';
+import { inspectRunner } from './look.js';
 import { statePaths } from './make-apply.js';
-import { orphanedEngine } from './orphaned-engine.js';
-import { startPulse, type Pulse } from './pulse.js';
+import { waitForOrphanedEngine } from './orphaned-engine.js';
+import { startRunnerHeartbeat, type RunnerHeartbeat } from './pulse.js';
 import { ServerRefused } from '../shared/server-requests.js';
 import type { ServerClient } from './server-client.js';
 import { readStateFile, readStateInstances, type StateFile } from './state-file.js';
-import { redactedResult } from './redacted-result.js';
+import { redactOperationResult } from './redacted-result.js';
 import { mirrorState } from './state-mirror.js';
-import { workdirOf } from './work-folder.js';
+import { resolveWorkdir } from './work-folder.js';
 
 export interface SalvageOptions {
   folder: string;
@@ -36,7 +46,7 @@ export interface SalvageOptions {
   log: Logger;
 }
 
-export type SalvageEnd =
+export type SalvageResult =
   /** No runner has claimed the folder yet, or its runner is alive, so there is nothing to recover. */
   | { kind: 'free' }
   | { kind: 'running' }
@@ -45,7 +55,7 @@ export type SalvageEnd =
   | { kind: 'over'; record: OperationRecord };
 
 /** An operation whose runner is dead. */
-interface Orphan {
+interface OrphanedOperation {
   paths: FolderPaths;
   order: RunnerOrder;
   times: RunnerTimes;
@@ -58,9 +68,9 @@ interface Orphan {
    */
   leader: number | undefined;
   content: FolderContent;
-  pulse: Pulse;
+  heartbeat: RunnerHeartbeat;
   interruption: Interruption;
-  progress: ReturnType<typeof followEngine>;
+  progress: ReturnType<typeof trackEngineProgress>;
   redact: (text: string) => string;
 }
 
@@ -69,18 +79,19 @@ interface Orphan {
  *
  * @throws ServerAway; Error if the folder cannot be read
  */
-export async function salvage({ folder, client, log }: SalvageOptions): Promise<SalvageEnd> {
+export async function salvage({ folder, client, log }: SalvageOptions): Promise<SalvageResult> {
   const paths = folderPaths(folder);
-  const order = await readOrder(paths);
-  const look = await lookAtRunner(paths);
-  if (look.kind === 'free' || look.kind === 'running') return { kind: look.kind };
-  const { runner, content } = look;
-  const proof: DeathProof = look.kind === 'dead' ? look.proof : { kind: 'noProcess', bootId: runner.bootId };
-  const times = timesOf(order);
+  const order = await readRunnerOrder(paths);
+  const liveness = await inspectRunner(paths);
+  if (liveness.kind === 'free' || liveness.kind === 'running') return { kind: liveness.kind };
+  const { runner, content } = liveness;
+  const proof: DeathProof =
+    liveness.kind === 'dead' ? liveness.proof : { kind: 'noProcess', bootId: runner.bootId };
+  const times = resolveRunnerTimes(order);
   const interruption = createInterruption();
-  const redact = await redactorOf(paths);
-  const progress = followEngine(redact);
-  const pulse = startPulse({
+  const redact = await loadRedactor(paths);
+  const progress = trackEngineProgress(redact);
+  const heartbeat = startRunnerHeartbeat({
     client,
     runner,
     paths,
@@ -88,11 +99,12 @@ export async function salvage({ folder, client, log }: SalvageOptions): Promise<
     redact,
     interruption,
     everyMs: times.sync,
-    onFailure: (error, inARow) => {
-      if (inARow === 1) log.warn({ err: error }, 'the state server is not responding; retrying every second');
+    onFailure: (error, consecutiveFailures) => {
+      if (consecutiveFailures === 1)
+        log.warn({ err: error }, 'the state server is not responding; retrying every second');
     },
   });
-  const orphan: Orphan = {
+  const orphan: OrphanedOperation = {
     paths,
     order,
     times,
@@ -100,8 +112,8 @@ export async function salvage({ folder, client, log }: SalvageOptions): Promise<
     log,
     runner,
     content,
-    leader: look.kind === 'orphaned' ? runner.pid : undefined,
-    pulse,
+    leader: liveness.kind === 'orphaned' ? runner.pid : undefined,
+    heartbeat,
     interruption,
     progress,
     redact,
@@ -110,56 +122,60 @@ export async function salvage({ folder, client, log }: SalvageOptions): Promise<
     const record = await endOrphan(orphan, proof);
     return record === undefined ? { kind: 'revoked' } : { kind: 'over', record };
   } finally {
-    await pulse.stop();
+    await heartbeat.stop();
   }
 }
 
 /** Builds a redactor for the same secrets that the runner redacted. */
-async function redactorOf(paths: FolderPaths): Promise<(text: string) => string> {
-  const secrets = secretsOf();
-  const variables = parseJson((await readText(paths.variablesJson)) ?? '[]');
-  for (const text of secretTexts(Array.isArray(variables) ? (variables as Variable[]) : []))
+async function loadRedactor(paths: FolderPaths): Promise<(text: string) => string> {
+  const secrets = createSecretRedactor();
+  const variables = parseJson((await readTextIfExists(paths.variablesJson)) ?? '[]');
+  for (const text of collectSecretValues(Array.isArray(variables) ? (variables as Variable[]) : []))
     secrets.add(text);
   return secrets.redact;
 }
 
 /** Terminates the processes left in the dead runner's session. */
-async function endLeft({ leader, times }: Orphan): Promise<void> {
+async function endLeftoverProcesses({ leader, times }: OrphanedOperation): Promise<void> {
   if (leader !== undefined) await endSession(leader, times.endSession);
 }
 
 /** @returns undefined if the operation had not started */
-async function endOrphan(orphan: Orphan, proof: DeathProof): Promise<OperationRecord | undefined> {
+async function endOrphan(orphan: OrphanedOperation, proof: DeathProof): Promise<OperationRecord | undefined> {
   const { content, client, paths } = orphan;
   if (content.result !== undefined) {
     const { result } = content;
-    await endLeft(orphan);
-    const statePath = await contentPath(orphan, result.state);
-    return conclude(orphan, { state: result.state, statePath }, () => client.result(result));
+    await endLeftoverProcesses(orphan);
+    const statePath = await findStatePath(orphan, result.state);
+    return deliverAndGetRecord(orphan, { state: result.state, statePath }, () => client.result(result));
   }
   if (!content.isSpawning) {
-    await endLeft(orphan);
-    const isRevoked = await insist(orphan, 'the operation has not been revoked yet', () => revoke(orphan));
+    await endLeftoverProcesses(orphan);
+    const isRevoked = await retryDelivery(orphan, 'the operation has not been revoked yet', () =>
+      revoke(orphan),
+    );
     if (isRevoked) return undefined;
-    const found = await resultOf(orphan, { isSpawning: false });
-    return conclude(orphan, { state: undefined, statePath: paths.state }, () =>
+    const found = await buildResult(orphan, { isSpawning: false });
+    return deliverAndGetRecord(orphan, { state: undefined, statePath: paths.state }, () =>
       client.revoke({ kind: 'lost', proof, found }),
     );
   }
   const { state, statePath, result } = await followApply(orphan);
-  return conclude(orphan, { state, statePath }, () => client.revoke({ kind: 'lost', proof, found: result }));
+  return deliverAndGetRecord(orphan, { state, statePath }, () =>
+    client.revoke({ kind: 'lost', proof, found: result }),
+  );
 }
 
-async function conclude(
-  orphan: Orphan,
-  ending: Omit<Ending, 'report'>,
-  say: () => Promise<{ record: OperationRecord }>,
+async function deliverAndGetRecord(
+  orphan: OrphanedOperation,
+  ending: Omit<OperationDelivery, 'report'>,
+  report: () => Promise<{ record: OperationRecord }>,
 ): Promise<OperationRecord> {
   let record: OperationRecord | undefined;
-  await deliver(orphan, {
+  await deliverOutcome(orphan, {
     ...ending,
-    say: async () => {
-      ({ record } = await say());
+    report: async () => {
+      ({ record } = await report());
     },
   });
   // Without a record, another process has already reported the outcome, and its report counts.
@@ -167,13 +183,13 @@ async function conclude(
     record ?? {
       state: 'ended',
       at: new Date().toISOString(),
-      result: await resultOf(orphan, { isSpawning: true }),
+      result: await buildResult(orphan, { isSpawning: true }),
     }
   );
 }
 
 /** @returns false if the operation has already started */
-async function revoke({ client }: Orphan): Promise<boolean> {
+async function revoke({ client }: OrphanedOperation): Promise<boolean> {
   try {
     await client.revoke({ kind: 'revoke', reason: 'its runner died before the operation started' });
     return true;
@@ -185,23 +201,23 @@ async function revoke({ client }: Orphan): Promise<boolean> {
 
 /** Follows the apply as the runner would have, except that the exit code cannot be observed. */
 async function followApply(
-  orphan: Orphan,
+  orphan: OrphanedOperation,
 ): Promise<{ state: FoundState; statePath: string; result: OperationResult }> {
-  const { paths, order, times, client, log, leader, content, interruption, pulse, progress } = orphan;
-  const folder = await workdirOf(paths.work, order.operation.workdir);
-  const before = await stateBefore(orphan);
+  const { paths, order, times, client, log, leader, content, interruption, heartbeat, progress } = orphan;
+  const folder = await resolveWorkdir(paths.work, order.operation.workdir);
+  const before = await fetchStateBefore(orphan);
   const files = statePaths(folder);
-  pulse.step = 'applying';
+  heartbeat.step = 'applying';
   const mirror = mirrorState({
     ...files,
     kept: paths.state,
     before: before.file.kind === 'whole' ? before.file : undefined,
     store: (path, digest) => client.storeState(path, digest),
-    lookMs: times.mirror,
+    pollMs: times.mirror,
     onProblem: (problem) => log.warn({ problem }, 'a new version of the state has not been stored yet'),
   });
   if (leader !== undefined) {
-    await orphanedEngine({
+    await waitForOrphanedEngine({
       engine: content.engine,
       leader,
       interruption,
@@ -210,15 +226,15 @@ async function followApply(
       killAfterMs: times.kill,
     });
   }
-  await endLeft(orphan);
-  pulse.step = 'saving_state';
+  await endLeftoverProcesses(orphan);
+  heartbeat.step = 'saving_state';
   const { state, path } = await mirror.finish();
-  await pulse.readOutput();
+  await heartbeat.readOutput();
   const after = (await readStateInstances(path)).known;
   const inDoubt = progress.inDoubt(before.known, after, { hasExited: false });
   const serial = before.file.kind === 'whole' ? before.file.facts.serial : 0;
   const result: OperationResult = {
-    ...(await resultOf(orphan, { isSpawning: true, inDoubt })),
+    ...(await buildResult(orphan, { isSpawning: true, inDoubt })),
     state,
     serialGrew: state.kind === 'whole' && state.facts.serial > serial,
   };
@@ -229,19 +245,24 @@ async function followApply(
  * Fetches the state from before the apply. It is still the latest final state, unless the runner had already finalized
  * a newer one.
  */
-async function stateBefore(orphan: Orphan): Promise<Awaited<ReturnType<typeof readStateInstances>>> {
+async function fetchStateBefore(
+  orphan: OrphanedOperation,
+): Promise<Awaited<ReturnType<typeof readStateInstances>>> {
   const path = `${orphan.paths.root}/before.json`;
-  await insist(orphan, 'the state from before the apply has not been fetched yet', () =>
+  await retryDelivery(orphan, 'the state from before the apply has not been fetched yet', () =>
     orphan.client.fetchState(path),
   );
   return readStateInstances(path);
 }
 
 /** Finds the file that holds the state that a result refers to. */
-async function contentPath({ paths, order }: Orphan, state: FoundState | undefined): Promise<string> {
+async function findStatePath(
+  { paths, order }: OrphanedOperation,
+  state: FoundState | undefined,
+): Promise<string> {
   const digest = digestOf(state);
   if (digest === undefined) return paths.state;
-  const { file, erroredFile } = statePaths(await workdirOf(paths.work, order.operation.workdir));
+  const { file, erroredFile } = statePaths(await resolveWorkdir(paths.work, order.operation.workdir));
   for (const path of [file, erroredFile]) {
     const found: StateFile = await readStateFile(path);
     if (found.kind === 'whole' && found.digest === digest) return path;
@@ -261,19 +282,19 @@ function digestOf(state: FoundState | undefined): Digest | undefined {
   }
 }
 
-async function resultOf(
-  orphan: Orphan,
+async function buildResult(
+  orphan: OrphanedOperation,
   { isSpawning, inDoubt = [] }: { isSpawning: boolean; inDoubt?: InDoubt[] },
 ): Promise<OperationResult> {
-  const { order, runner, content, interruption, progress, pulse, redact } = orphan;
-  await pulse.readOutput();
+  const { order, runner, content, interruption, progress, heartbeat, redact } = orphan;
+  await heartbeat.readOutput();
   const interrupted = content.interrupted ?? interruption.cause();
   const result: OperationResult = {
     operation: order.operation.id,
     kind: order.operation.kind,
     runner,
     end: { kind: 'runnerLost', spawning: isSpawning },
-    step: pulse.step,
+    step: heartbeat.step,
     ...(interrupted !== undefined && { interrupted }),
     diagnostics: progress.diagnostics(),
     moves: progress.moves().slice(0, MAX_RESOURCE_ROWS),
@@ -281,5 +302,5 @@ async function resultOf(
     inDoubtCount: inDoubt.length,
     leftProcesses: 0,
   };
-  return redactedResult(result, redact);
+  return redactOperationResult(result, redact);
 }

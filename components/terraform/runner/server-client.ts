@@ -12,7 +12,7 @@ import type {
   SyncRequest,
 } from '../../../api/terraform/operation.js';
 import type { OperationResult } from '../../../api/terraform/operation-result.js';
-import type { ArtefactName, Digest } from '../../../api/terraform/operation-terms.js';
+import type { ArtifactName, Digest } from '../../../api/terraform/operation-terms.js';
 import type { RunnerOrder } from '../../../api/terraform/runner-order.js';
 import { openServerRequests } from '../shared/server-requests.js';
 
@@ -27,10 +27,10 @@ export interface ServerClient {
   storeState(path: string, digest: Digest): Promise<StateAnswer>;
   finishState(body: FinalStateRequest): Promise<StateAnswer>;
   /** Downloads an artifact to a file. @returns the digest of the written bytes */
-  fetchArtefact(name: ArtefactName, path: string): Promise<Digest | undefined>;
-  storeArtefact(name: ArtefactName, path: string, digest: Digest): Promise<StoredAnswer>;
+  fetchArtefact(name: ArtifactName, path: string): Promise<Digest | undefined>;
+  storeArtefact(name: ArtifactName, path: string, digest: Digest): Promise<StoredAnswer>;
   /** Computes the digest of a stored artifact from its bytes. */
-  artefactDigest(name: ArtefactName): Promise<Digest>;
+  artefactDigest(name: ArtifactName): Promise<Digest>;
   close(): void;
 }
 

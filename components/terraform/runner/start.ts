@@ -4,17 +4,24 @@ import { join } from 'node:path';
 import type { RunnerOrder } from '../../../api/terraform/runner-order.js';
 import { packageRoot } from '../../../runtime/package-root.js';
 import { folderPaths } from './folder.js';
-import { PRIVATE_FILE, makePrivate, writeOnce } from '../shared/durable-files.js';
+import { PRIVATE_FILE, createPrivateFolder, writeOnce } from '../shared/durable-files.js';
 
 /** The worker's environment variables that a runner needs, in addition to those that it passes through to engines. */
-const NEEDED = ['PATH', 'DROVER_ENGINES', 'LANG', 'SSL_CERT_FILE', 'SSL_CERT_DIR', 'NODE_EXTRA_CA_CERTS'];
+const REQUIRED_VARIABLES = [
+  'PATH',
+  'DROVER_ENGINES',
+  'LANG',
+  'SSL_CERT_FILE',
+  'SSL_CERT_DIR',
+  'NODE_EXTRA_CA_CERTS',
+];
 
 /** The path of the built runner script. */
-export const runnerProgram = (): string => join(packageRoot(), 'dist', 'programs', 'runner.js');
+export const runnerScriptPath = (): string => join(packageRoot(), 'dist', 'programs', 'runner.js');
 
 /** Writes an order to a folder. An existing order is kept. */
-export async function writeOrder(folder: string, order: RunnerOrder): Promise<void> {
-  await makePrivate(folder);
+export async function writeRunnerOrder(folder: string, order: RunnerOrder): Promise<void> {
+  await createPrivateFolder(folder);
   await writeOnce(folderPaths(folder).order, JSON.stringify(order));
 }
 
@@ -22,7 +29,7 @@ export async function writeOrder(folder: string, order: RunnerOrder): Promise<vo
  * Starts a runner for a folder in its own session, so that it outlives its parent. It is safe to repeat: the first
  * runner claims the folder and the others exit.
  *
- * @param options.program defaults to {@link runnerProgram}
+ * @param options.program defaults to {@link runnerScriptPath}
  * @returns the runner's PID
  * @throws Error if it cannot be started
  */
@@ -32,12 +39,12 @@ export async function startRunner(options: {
   env: NodeJS.ProcessEnv;
   program?: string;
 }): Promise<number> {
-  const { folder, order, env, program = runnerProgram() } = options;
+  const { folder, order, env, program = runnerScriptPath() } = options;
   const log = await open(folderPaths(folder).log, 'a', PRIVATE_FILE);
   try {
     const names = order.passEnvironment.includes('*')
       ? Object.keys(env)
-      : [...NEEDED, ...order.passEnvironment];
+      : [...REQUIRED_VARIABLES, ...order.passEnvironment];
     const child = spawn(process.execPath, ['--max-semi-space-size=1', program, folder], {
       cwd: folder,
       env: Object.fromEntries(names.flatMap((name) => (env[name] === undefined ? [] : [[name, env[name]]]))),

@@ -1,7 +1,7 @@
 /** Reads state files to check that they are complete and to extract their digest and metadata (T8.4). */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { gatherInstances, type KnownInstances } from '../../../api/terraform/apply-progress.js';
+import { createInstanceCollector, type KnownInstances } from '../../../api/terraform/apply-progress.js';
 import type { FoundState } from '../../../api/terraform/operation-result.js';
 import type { Digest } from '../../../api/terraform/operation-terms.js';
 import { createStateReader, type StateFacts } from '../../../api/terraform/state.js';
@@ -21,13 +21,13 @@ export async function readStateFile(path: string): Promise<StateFile> {
 
 /** Like {@link readStateFile}, and also collects the resource instances in the state. A missing state has none. */
 export async function readStateInstances(path: string): Promise<{ file: StateFile; known: KnownInstances }> {
-  const known = gatherInstances();
+  const known = createInstanceCollector();
   return { ...(await read(path, known)), known };
 }
 
 async function read(
   path: string,
-  known: ReturnType<typeof gatherInstances> | undefined,
+  known: ReturnType<typeof createInstanceCollector> | undefined,
 ): Promise<{ file: StateFile }> {
   const hash = createHash('sha256');
   const reader = createStateReader(known?.add);
@@ -50,7 +50,7 @@ async function read(
 }
 
 /** Returns the last complete version of the state that was found. */
-export function lastWhole(state: FoundState): Extract<FoundState, { kind: 'whole' }> | undefined {
+export function lastCompleteState(state: FoundState): Extract<FoundState, { kind: 'whole' }> | undefined {
   switch (state.kind) {
     case 'whole':
       return state;

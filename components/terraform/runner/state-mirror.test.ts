@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { mirrorState, type MirrorOptions, type StateMirror } from './state-mirror.js';
+import { mirrorState, type StateMirrorOptions, type StateMirror } from './state-mirror.js';
 
 let folder: string;
 let file: string;
@@ -36,13 +36,13 @@ const factsOf = (text: string) => {
   return { digest: digestOf(text), facts: { serial, lineage, engineVersion: '1.11.4', bytes: text.length } };
 };
 
-function follow(over: Partial<MirrorOptions> = {}): StateMirror {
+function follow(over: Partial<StateMirrorOptions> = {}): StateMirror {
   return mirrorState({
     file,
     erroredFile,
     kept: join(folder, 'kept'),
     before: undefined,
-    lookMs: 5,
+    pollMs: 5,
     store: async (path, digest) => {
       const text = await readFile(path, 'utf8');
       expect(digestOf(text)).toBe(digest);
@@ -65,7 +65,7 @@ it('stores each complete state once and returns the last one [T8.4]', async () =
 });
 
 it('finds a state that was written after the last poll', async () => {
-  const mirror = follow({ lookMs: 60_000 });
+  const mirror = follow({ pollMs: 60_000 });
   await sleep(20);
   await writeFile(file, state(3));
   const end = mirror.finish();
@@ -105,7 +105,7 @@ describe('torn reads are retried and never stored [T8.4]', () => {
   });
 
   it('never stores a partial state from a file that is repeatedly rewritten in place', async () => {
-    const mirror = follow({ lookMs: 0 });
+    const mirror = follow({ pollMs: 0 });
     for (let serial = 1; serial <= 150; serial += 1) {
       const text = state(serial, { resources: [{ pad: 'x'.repeat((serial * 7919) % 5000) }] });
       await writeFile(file, text.slice(0, 40));

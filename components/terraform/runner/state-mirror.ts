@@ -10,17 +10,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../../api/core/errors.js';
 import type { FoundState } from '../../../api/terraform/operation-result.js';
 import type { Digest } from '../../../api/terraform/operation-terms.js';
-import { refuseState, type StateFacts } from '../../../api/terraform/state.js';
+import { validateStateUpdate, type StateFacts } from '../../../api/terraform/state.js';
 import { readStateFile, type StateFile } from './state-file.js';
 
 /** A complete version of the state, and whether the server has it. */
-interface Content {
+interface StateVersion {
   digest: Digest;
   facts: StateFacts;
   isStored: boolean;
 }
 
-export interface MirrorOptions {
+export interface StateMirrorOptions {
   /** The file that the engine writes. */
   file: string;
   /** The fallback file that the engine writes if it cannot write `file`. */
@@ -32,7 +32,7 @@ export interface MirrorOptions {
   /** Uploads a version of the state. Throws if the upload fails. */
   store: (path: string, digest: Digest) => Promise<unknown>;
   /** The poll interval, in milliseconds. */
-  lookMs: number;
+  pollMs: number;
   /** Called when an error occurs, unless it repeats the previous one. */
   onProblem: (problem: string) => void;
 }
@@ -45,28 +45,28 @@ export interface StateMirror {
 }
 
 /** After uploading a state larger than this many bytes, the mirror pauses for as long as the upload took. */
-const LARGE = 1 << 20;
+const LARGE_STATE_BYTES = 1 << 20;
 
 /** Starts mirroring a state file. */
-export function mirrorState(options: MirrorOptions): StateMirror {
-  const { file, erroredFile, kept, before, store, lookMs, onProblem } = options;
-  let last: Content | undefined;
+export function mirrorState(options: StateMirrorOptions): StateMirror {
+  const { file, erroredFile, kept, before, store, pollMs, onProblem } = options;
+  let last: StateVersion | undefined;
   let seen = '';
   const over = new AbortController();
   const pause = (ms: number): Promise<unknown> =>
     sleep(ms, undefined, { signal: over.signal }).catch(() => undefined);
-  let told = '';
+  let lastProblem = '';
 
   /** Reads a state file. A state that is not allowed to replace the previous one is reported as torn. */
-  async function accepted(path: string): Promise<StateFile> {
+  async function readAndValidate(path: string): Promise<StateFile> {
     const found = await readStateFile(path);
     const refusal =
-      found.kind === 'whole' ? refuseState(found.facts, last?.facts ?? before?.facts) : undefined;
+      found.kind === 'whole' ? validateStateUpdate(found.facts, last?.facts ?? before?.facts) : undefined;
     return refusal === undefined ? found : { kind: 'torn', problem: refusal.message };
   }
 
   /** Copies a file and reads the copy. A complete version replaces the kept file, unless it is unchanged. */
-  async function take(path: string): Promise<StateFile> {
+  async function copyAndRead(path: string): Promise<StateFile> {
     const copy = `${kept}.copy`;
     try {
       // Do not use copyFile: it loops forever on a pool thread if the engine truncates the file during the copy.
@@ -75,7 +75,7 @@ export function mirrorState(options: MirrorOptions): StateMirror {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { kind: 'none' };
       throw error;
     }
-    const found = await accepted(copy);
+    const found = await readAndValidate(copy);
     if (found.kind !== 'whole') return found;
     if (found.digest === (last ?? before)?.digest) return found;
     await rename(copy, kept);
@@ -83,10 +83,10 @@ export function mirrorState(options: MirrorOptions): StateMirror {
     return found;
   }
 
-  async function look(): Promise<void> {
-    const now = await signature(file);
+  async function poll(): Promise<void> {
+    const now = await readFingerprint(file);
     if (now !== undefined && now !== seen) {
-      const found = await take(file);
+      const found = await copyAndRead(file);
       // A torn file is read again on the next poll.
       if (found.kind === 'whole') seen = now;
     }
@@ -95,17 +95,17 @@ export function mirrorState(options: MirrorOptions): StateMirror {
     const content = last;
     await store(kept, content.digest);
     content.isStored = true;
-    if (content.facts.bytes > LARGE) await pause(Date.now() - started);
+    if (content.facts.bytes > LARGE_STATE_BYTES) await pause(Date.now() - started);
   }
 
   const follow = (async () => {
     while (!over.signal.aborted) {
-      await look().catch((error: unknown) => {
+      await poll().catch((error: unknown) => {
         const problem = errorMessage(error);
-        if (problem !== told) onProblem(problem);
-        told = problem;
+        if (problem !== lastProblem) onProblem(problem);
+        lastProblem = problem;
       });
-      await pause(lookMs);
+      await pause(pollMs);
     }
   })();
 
@@ -115,8 +115,8 @@ export function mirrorState(options: MirrorOptions): StateMirror {
       await follow;
       await rm(`${kept}.copy`, { force: true });
       // The files no longer change. Read them in place, because a full disk has no space for a copy.
-      const found = await accepted(file);
-      const errored = await accepted(erroredFile);
+      const found = await readAndValidate(file);
+      const errored = await readAndValidate(erroredFile);
       const isNewer =
         (errored.kind === 'whole' ? errored.facts.serial : -1) >
         (found.kind === 'whole' ? found.facts.serial : -1);
@@ -133,11 +133,11 @@ export function mirrorState(options: MirrorOptions): StateMirror {
   };
 }
 
-type Known = Pick<Content, 'digest' | 'facts'>;
-const factsOf = ({ digest, facts }: Known): Known => ({ digest, facts });
+type StateSummary = Pick<StateVersion, 'digest' | 'facts'>;
+const factsOf = ({ digest, facts }: StateSummary): StateSummary => ({ digest, facts });
 
 /** Returns a fingerprint that changes when the file is written, or undefined if the file does not exist. */
-async function signature(path: string): Promise<string | undefined> {
+async function readFingerprint(path: string): Promise<string | undefined> {
   try {
     const { ino, size, mtimeNs, ctimeNs } = await stat(path, { bigint: true });
     return `${ino} ${size} ${mtimeNs} ${ctimeNs}`;

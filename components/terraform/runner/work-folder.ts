@@ -1,40 +1,40 @@
 /** Creates the engine's working directory, which contains only the snapshot's configuration (T5.1, T5.3, T8.1). */
 import { readFile, readdir, realpath, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { refuseConfig, isConfigFile, type ConfigFile } from '../../../api/terraform/config-scan.js';
+import { validateConfigFiles, isConfigFile, type ConfigFile } from '../../../api/terraform/config-scan.js';
 import { canonicalJson } from '../../../api/core/json.js';
 import type { Variable } from '../../../api/terraform/operation-terms.js';
-import { variableFiles } from '../../../api/terraform/variables.js';
+import { renderVariableFiles } from '../../../api/terraform/variables.js';
 import { unpackArchive } from './archive-files.js';
-import type { Context } from './context.js';
-import { folderPaths, readText } from './folder.js';
-import { PRIVATE_FILE, makePrivate } from '../shared/durable-files.js';
+import type { OperationContext } from './context.js';
+import { folderPaths, readTextIfExists } from './folder.js';
+import { PRIVATE_FILE, createPrivateFolder } from '../shared/durable-files.js';
 import { fetchArtefact } from './inputs.js';
-import { Refused, orRefused } from './refused.js';
+import { OperationRefused, throwIfRefusal } from './refused.js';
 
 /** The dependency lock file, which records the selected providers. */
 export const LOCK_FILE = '.terraform.lock.hcl';
 
 /** Downloads and unpacks the configuration. @returns the engine's working directory */
-export async function makeWorkFolder(context: Context): Promise<string> {
+export async function createWorkFolder(context: OperationContext): Promise<string> {
   const { order, paths, log } = context;
   const archive = join(paths.root, 'archive.tar');
   if (!(await fetchArtefact(context, 'archive', archive))) {
-    throw new Refused({ reason: 'FetchFailed', message: 'the operation has no configuration' });
+    throw new OperationRefused({ reason: 'FetchFailed', message: 'the operation has no configuration' });
   }
   await rm(paths.work, { recursive: true, force: true });
-  await makePrivate(paths.work);
-  const { leftOut } = orRefused(await unpackArchive(archive, paths.work));
+  await createPrivateFolder(paths.work);
+  const { leftOut } = throwIfRefusal(await unpackArchive(archive, paths.work));
   await rm(archive);
   if (leftOut.length > 0) log.info({ leftOut }, 'skipped engine-generated files in the configuration');
-  const folder = await workdirOf(paths.work, order.operation.workdir);
-  const refusal = refuseConfig(await configFiles(folder));
-  if (refusal !== undefined) throw new Refused(refusal);
+  const folder = await resolveWorkdir(paths.work, order.operation.workdir);
+  const refusal = validateConfigFiles(await readConfigFiles(folder));
+  if (refusal !== undefined) throw new OperationRefused(refusal);
   return folder;
 }
 
 /** Resolves the requested working directory inside the configuration. */
-export async function workdirOf(work: string, workdir: string): Promise<string> {
+export async function resolveWorkdir(work: string, workdir: string): Promise<string> {
   const folder = join(work, workdir);
   const isThere = await stat(folder).then(
     (found) => found.isDirectory(),
@@ -43,7 +43,7 @@ export async function workdirOf(work: string, workdir: string): Promise<string> 
   const root = await realpath(work);
   const real = isThere ? await realpath(folder) : undefined;
   if (real === undefined || relative(root, real).startsWith('..')) {
-    throw new Refused({
+    throw new OperationRefused({
       reason: 'InvalidConfiguration',
       message: `workdir is ${JSON.stringify(workdir)}, but the configuration has no such folder`,
     });
@@ -51,7 +51,7 @@ export async function workdirOf(work: string, workdir: string): Promise<string> 
   return real;
 }
 
-async function configFiles(folder: string): Promise<ConfigFile[]> {
+async function readConfigFiles(folder: string): Promise<ConfigFile[]> {
   const names = (await readdir(folder)).filter(isConfigFile);
   return Promise.all(
     names.map(async (name) => ({ name, text: await readFile(join(folder, name), 'utf8').catch(() => '') })),
@@ -59,9 +59,12 @@ async function configFiles(folder: string): Promise<ConfigFile[]> {
 }
 
 /** Writes the values of Terraform variables to files. @returns the `-var-file` arguments */
-export const writeVariables = ({ paths }: Context, variables: readonly Variable[]): Promise<string[]> =>
+export const writeVariables = (
+  { paths }: OperationContext,
+  variables: readonly Variable[],
+): Promise<string[]> =>
   Promise.all(
-    variableFiles(variables).map(async (text, index) => {
+    renderVariableFiles(variables).map(async (text, index) => {
       const file = join(paths.root, `variables-${index + 1}.tfvars`);
       await writeFile(file, text, { mode: PRIVATE_FILE });
       return `-var-file=${file}`;
@@ -72,7 +75,11 @@ export const writeVariables = ({ paths }: Context, variables: readonly Variable[
  * Describes the inputs of a work folder. Two descriptions are equal only if the folder can be reused without a download
  * or `init`.
  */
-const sourceOf = ({ order }: Context, lockDigest: string | undefined, engine: string): string =>
+const describeInputs = (
+  { order }: OperationContext,
+  lockDigest: string | undefined,
+  engine: string,
+): string =>
   canonicalJson({
     archive: order.operation.inputs.archive ?? null,
     workdir: order.operation.workdir,
@@ -81,11 +88,11 @@ const sourceOf = ({ order }: Context, lockDigest: string | undefined, engine: st
   });
 
 /** Records the inputs of the work folder after a plan has been created in it. */
-export async function noteSource(
-  context: Context,
+export async function recordWorkFolderInputs(
+  context: OperationContext,
   made: { lockDigest: string | undefined; engineDigest: string },
 ): Promise<void> {
-  const text = sourceOf(context, made.lockDigest, made.engineDigest);
+  const text = describeInputs(context, made.lockDigest, made.engineDigest);
   await writeFile(context.paths.made, text, { mode: PRIVATE_FILE });
 }
 
@@ -95,18 +102,21 @@ export async function noteSource(
  *
  * @returns the engine's working directory, or undefined if there is no such folder
  */
-export async function takeOverFolder(context: Context, engineDigest: string): Promise<string | undefined> {
+export async function reusePlanFolder(
+  context: OperationContext,
+  engineDigest: string,
+): Promise<string | undefined> {
   const { order, paths } = context;
   const { run, inputs, workdir } = order.operation;
-  const wanted = sourceOf(context, inputs.planLockFile, engineDigest);
+  const wanted = describeInputs(context, inputs.planLockFile, engineDigest);
   const parent = join(paths.root, '..');
   for (const name of await readdir(parent)) {
     if (!name.startsWith(`${run}-plan-`)) continue;
     const plan = folderPaths(join(parent, name));
-    if ((await readText(plan.made)) !== wanted) continue;
+    if ((await readTextIfExists(plan.made)) !== wanted) continue;
     await rm(paths.work, { recursive: true, force: true });
     await symlink(plan.work, paths.work);
-    return workdirOf(paths.work, workdir);
+    return resolveWorkdir(paths.work, workdir);
   }
   return undefined;
 }

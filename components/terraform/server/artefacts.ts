@@ -7,14 +7,14 @@ import {
   MAX_VARIABLES_BYTES,
 } from '../../../api/terraform/bounds.js';
 import type { StoredAnswer } from '../../../api/terraform/operation.js';
-import { ARTEFACTS, type ArtefactName } from '../../../api/terraform/operation-terms.js';
+import { OPERATION_ARTIFACTS, type ArtifactName } from '../../../api/terraform/operation-terms.js';
 import type { StateStore } from '../store/state-store.js';
-import { readBytes, saidDigest } from './http/bodies.js';
-import { Refusal } from './http/refusal.js';
-import type { Answer } from './http/route.js';
-import { artefactOf } from './runs/plans.js';
+import { streamBody, createDigestVerifier } from './http/bodies.js';
+import { RequestRefused } from './http/refusal.js';
+import type { RouteResponse } from './http/route.js';
+import { findRunArtefact } from './runs/plans.js';
 
-const MAX_BYTES: Record<ArtefactName, number> = {
+const MAX_BYTES: Record<ArtifactName, number> = {
   archive: MAX_ARCHIVE_BYTES,
   variables: MAX_VARIABLES_BYTES,
   lockFile: MAX_LOCK_FILE_BYTES,
@@ -24,10 +24,13 @@ const MAX_BYTES: Record<ArtefactName, number> = {
 };
 
 /** Parses an artifact name, which must be one of `allowed`. @throws RequestRefused `BadRequest` */
-export function artefactName(text: string, allowed: readonly ArtefactName[] = ARTEFACTS): ArtefactName {
+export function parseArtefactName(
+  text: string,
+  allowed: readonly ArtifactName[] = OPERATION_ARTIFACTS,
+): ArtifactName {
   const name = allowed.find((each) => each === text);
   if (name === undefined)
-    throw new Refusal(
+    throw new RequestRefused(
       'BadRequest',
       `invalid artifact ${JSON.stringify(text)}; allowed: ${allowed.join(', ')}`,
     );
@@ -42,10 +45,10 @@ export async function storeArtefact(
     workspace,
     name,
     request,
-  }: { run: string; workspace: string; name: ArtefactName; request: IncomingMessage },
+  }: { run: string; workspace: string; name: ArtifactName; request: IncomingMessage },
 ): Promise<StoredAnswer> {
-  const accept = saidDigest(request);
-  const content = await contents.keep(workspace, readBytes(request, MAX_BYTES[name]), accept);
+  const accept = createDigestVerifier(request);
+  const content = await contents.keep(workspace, streamBody(request, MAX_BYTES[name]), accept);
   const { digest, bytes } = await runs.putArtefact(run, name, content);
   return { digest, bytes };
 }
@@ -53,10 +56,10 @@ export async function storeArtefact(
 /** Streams an artifact of a run. @throws RequestRefused `NotStored` */
 export async function readArtefact(
   store: StateStore,
-  { run, workspace, name }: { run: string; workspace: string; name: ArtefactName },
-): Promise<Answer> {
-  const row = await artefactOf(store, run, name);
-  if (row === undefined) throw new Refusal('NotStored', `run ${run} has no ${name}`);
+  { run, workspace, name }: { run: string; workspace: string; name: ArtifactName },
+): Promise<RouteResponse> {
+  const row = await findRunArtefact(store, run, name);
+  if (row === undefined) throw new RequestRefused('NotStored', `run ${run} has no ${name}`);
   const { digest, bytes } = row;
   return { kind: 'bytes', source: store.contents.read(workspace, row), digest, bytes };
 }

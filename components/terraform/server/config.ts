@@ -2,20 +2,20 @@
 import { editDistance } from '../../../api/core/near.js';
 import { TOKEN_PURPOSES, type TokenBearer } from '../shared/server-tokens.js';
 import { group, optional, setting } from '../../../runtime/options/option.js';
-import type { OptionValues, Program } from '../../../runtime/options/option.js';
-import { INSTALLATION, probes } from '../../../runtime/options/shared.js';
+import type { OptionValues, ComponentDefinition } from '../../../runtime/options/option.js';
+import { INSTALLATION, probeOptions } from '../../../runtime/options/shared.js';
 import { count, host, path, port, text, valueType } from '../../../runtime/options/types.js';
 
 const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|::1)$/;
 
 /** The purposes that `--token-for` accepts. Operation and task tokens are minted on demand. */
-const PRINTED = TOKEN_PURPOSES.filter((each) => each !== 'operation' && each !== 'task');
+const PRINTABLE_PURPOSES = TOKEN_PURPOSES.filter((each) => each !== 'operation' && each !== 'task');
 
 const bearer = valueType<TokenBearer>('who', 'bridge, worker, or pool/NAME', (value) => {
   const [word, id = '', ...more] = value.split('/');
-  const purpose = PRINTED.find((each) => each === word);
-  const isRight = purpose !== undefined && more.length === 0 && (purpose === 'pool') === (id !== '');
-  return isRight ? { purpose, id } : undefined;
+  const purpose = PRINTABLE_PURPOSES.find((each) => each === word);
+  const isValid = purpose !== undefined && more.length === 0 && (purpose === 'pool') === (id !== '');
+  return isValid ? { purpose, id } : undefined;
 });
 
 const account = valueType<string>('namespace/name', 'a service account, as NAMESPACE/NAME', (value) =>
@@ -24,22 +24,22 @@ const account = valueType<string>('namespace/name', 'a service account, as NAMES
 
 const STORE = group('Store', {
   'store-dir': optional(path, {
-    means: 'directory of the store, for a single server',
+    description: 'directory of the store, for a single server',
     see: 'terraform/server.md#storage',
   }),
   'store-url': optional(
     { ...text, placeholder: 'url' },
     {
-      means:
+      description:
         'database URL of the store, such as postgres://user:password@host/drover?sslmode=verify-full; set it with the environment variable, because other users can read command lines',
       see: 'terraform/server.md#storage',
     },
   ),
   'store-connections': setting(count({ max: 200 }), '10', {
-    means: 'maximum number of database connections',
+    description: 'maximum number of database connections',
   }),
   'store-keys': optional(path, {
-    means:
+    description:
       'directory of the keys that encrypt the store and sign tokens; without them, all stored data is lost',
     see: 'terraform/server.md#keys',
   }),
@@ -47,22 +47,22 @@ const STORE = group('Store', {
 
 const LISTENER = group('Listener', {
   host: setting(host, '127.0.0.1', {
-    means: 'address to listen on; a non-loopback address requires a certificate',
+    description: 'address to listen on; a non-loopback address requires a certificate',
   }),
-  port: setting(port, '8444', { means: 'port to listen on' }),
-  'tls-cert': optional(path, { means: 'TLS certificate file; reloaded every minute' }),
-  'tls-key': optional(path, { means: 'TLS private key file' }),
+  port: setting(port, '8444', { description: 'port to listen on' }),
+  'tls-cert': optional(path, { description: 'TLS certificate file; reloaded every minute' }),
+  'tls-key': optional(path, { description: 'TLS private key file' }),
   'bridge-account': optional(account, {
-    means:
+    description:
       'service account whose pods authenticate as the bridge, with a projected token for the audience drover-server',
     see: 'terraform/server.md#tokens',
   }),
   'worker-account': optional(account, {
-    means: 'service account whose pods authenticate as the worker, in the same way',
+    description: 'service account whose pods authenticate as the worker, in the same way',
     see: 'terraform/server.md#tokens',
   }),
   'token-for': optional(bearer, {
-    means: 'print a token for the bridge, the worker or a pool, and exit',
+    description: 'print a token for the bridge, the worker or a pool, and exit',
     see: 'terraform/server.md#tokens',
   }),
 });
@@ -71,19 +71,19 @@ const PUBLIC = group('Public listener', {
   'public-url': optional(
     { ...text, placeholder: 'url' },
     {
-      means:
+      description:
         'URL at which run tasks reach the public listener, such as https://tasks.example.org; if unset, no run tasks are called',
       see: 'terraform/server.md#run-tasks',
     },
   ),
   'public-host': setting(host, '127.0.0.1', {
-    means: 'address of the public listener; a non-loopback address requires a certificate',
+    description: 'address of the public listener; a non-loopback address requires a certificate',
   }),
-  'public-port': setting(port, '8445', { means: 'port of the public listener' }),
+  'public-port': setting(port, '8445', { description: 'port of the public listener' }),
   'public-tls-cert': optional(path, {
-    means: 'TLS certificate file of the public listener; reloaded every minute',
+    description: 'TLS certificate file of the public listener; reloaded every minute',
   }),
-  'public-tls-key': optional(path, { means: 'TLS private key file of the public listener' }),
+  'public-tls-key': optional(path, { description: 'TLS private key file of the public listener' }),
 });
 
 const OPTIONS = {
@@ -91,13 +91,13 @@ const OPTIONS = {
   ...STORE,
   ...LISTENER,
   ...PUBLIC,
-  ...probes('none'),
+  ...probeOptions('none'),
 };
 
 /** The server's option values, by option name. */
 export type ServerConfig = OptionValues<typeof OPTIONS>;
 
-export const SERVER: Program<typeof OPTIONS> = {
+export const SERVER: ComponentDefinition<typeof OPTIONS> = {
   name: 'drover-server',
   summary:
     'Stores the states, plans and records of Terraform runs, and serves them to runners, workers and engines.',
@@ -145,12 +145,12 @@ function checkListener(
 function checkPublicUrl(written: string | undefined): string[] {
   if (written === undefined) return [];
   const url = URL.canParse(written) ? new URL(written) : undefined;
-  const isGood =
+  const isValid =
     url !== undefined &&
     (url.protocol === 'https:' || (url.protocol === 'http:' && LOOPBACK.test(url.hostname))) &&
     [url.username, url.password, url.search, url.hash].every((part) => part === '') &&
     url.pathname === '/';
-  return isGood
+  return isValid
     ? []
     : [
         `--public-url ${written} must be https://HOST, without a path; http is allowed only on loopback, because requests carry tokens`,

@@ -6,57 +6,57 @@ import type { AddressInfo } from 'node:net';
 import type { Logger } from 'pino';
 import { createKubeClient } from '../../../kube/kubeconfig-client.js';
 import { SERVER_AUDIENCE } from '../../../api/terraform/run-pin.js';
-import { authorizePaths, reviewCaller, reviewPod } from '../../../kube/caller.js';
+import { authorizePaths, reviewCaller, reviewPodToken } from '../../../kube/caller.js';
 import { loadKubeConfig } from '../../../kube/config.js';
-import { keyFolder } from '../../../runtime/encryption/key-folder.js';
-import { openKeyRing, type KeyRing } from '../../../runtime/encryption/key-ring.js';
+import { createDirectoryKeySource } from '../../../runtime/encryption/key-folder.js';
+import { openKeyring, type Keyring } from '../../../runtime/encryption/key-ring.js';
 import { serveHealth } from '../../../runtime/health-server.js';
 import { openProfiles } from '../../../runtime/profiles/open-profiles.js';
-import { createProgramMetrics } from '../../../runtime/program-metrics.js';
-import { runProgram, type ProgramContext } from '../../../runtime/run-program.js';
-import { mintToken } from '../shared/server-tokens.js';
+import { createComponentMetrics } from '../../../runtime/program-metrics.js';
+import { runComponent, type ComponentContext } from '../../../runtime/run-program.js';
+import { mintServerToken } from '../shared/server-tokens.js';
 import { traceRequests } from '../../../runtime/tracing/requests.js';
-import { exemplarsOf } from '../../../runtime/tracing/trace-fields.js';
-import { reviewPersonBy } from './auth/callers.js';
-import { rememberPods } from './auth/pods.js';
+import { createExemplarProvider } from '../../../runtime/tracing/trace-fields.js';
+import { createUserReviewer } from './auth/callers.js';
+import { cachePodReviews } from './auth/pods.js';
 import type { ServerContext } from './context.js';
 import { SERVER, type ServerConfig } from './config.js';
 import { createServerMetrics, type ServerMetrics } from './metrics.js';
-import { keepSweeping, openStore } from './open-store.js';
+import { startStoreMaintenance, openStore } from './open-store.js';
 import { createDroverServer, createPublicServer } from './server.js';
 
-const CERTIFICATE_MS = 60_000;
+const CERTIFICATE_RELOAD_MS = 60_000;
 const CLOSE_MS = 10_000;
 
-async function run({ config, log, stopped, tracing }: ProgramContext<ServerConfig>): Promise<void> {
-  const ring = await openKeyRing({
-    source: keyFolder(config['store-keys'] ?? ''),
+async function run({ config, log, stopped, tracing }: ComponentContext<ServerConfig>): Promise<void> {
+  const keyring = await openKeyring({
+    source: createDirectoryKeySource(config['store-keys'] ?? ''),
     onFault: (error) => {
       log.error({ err: error }, 'cannot reload the keys; continuing with the previous keys');
     },
   });
   if (config['token-for'] !== undefined) {
-    process.stdout.write(`${await mintToken(ring, config['token-for'])}\n`);
+    process.stdout.write(`${await mintServerToken(keyring, config['token-for'])}\n`);
     return;
   }
-  await serve({ config, log, stopped, tracing }, ring);
+  await serve({ config, log, stopped, tracing }, keyring);
 }
 
 async function serve(
-  { config, log, stopped, tracing }: ProgramContext<ServerConfig>,
-  ring: KeyRing,
+  { config, log, stopped, tracing }: ComponentContext<ServerConfig>,
+  keyring: Keyring,
 ): Promise<void> {
-  const missing = new Set(['starting']);
-  const program = createProgramMetrics({
+  const notReadyReasons = new Set(['starting']);
+  const program = createComponentMetrics({
     program: 'server',
-    isReady: () => missing.size === 0,
-    exemplar: exemplarsOf(config['metrics-exemplars'], tracing),
+    isReady: () => notReadyReasons.size === 0,
+    exemplar: createExemplarProvider(config['metrics-exemplars'], tracing),
   });
   const metrics = createServerMetrics(program.registry);
   const probes = await serveHealth({
     host: config['health-host'],
     ports: [config['health-port'], config['metrics-port']].filter((each) => each !== undefined),
-    notReady: () => [...missing],
+    notReady: () => [...notReadyReasons],
     metrics: program.page,
   });
   const kube = createKubeClient(loadKubeConfig({ file: config.kubeconfig }), {
@@ -70,35 +70,40 @@ async function serve(
     log,
   });
   const { store, lost } = await openStore(config, {
-    ring,
+    keyring,
     log,
     onWait: (problem) => {
-      missing.add(problem);
+      notReadyReasons.add(problem);
     },
   });
-  const reviewPerson = reviewPersonBy((token, options) => reviewCaller(kube, token, options));
-  const podOf = rememberPods((token) => reviewPod(kube, token, SERVER_AUDIENCE));
+  const reviewUser = createUserReviewer((token, options) => reviewCaller(kube, token, options));
+  const cachedReviewPod = cachePodReviews((token) => reviewPodToken(kube, token, SERVER_AUDIENCE));
   const accounts = { bridge: config['bridge-account'], worker: config['worker-account'] };
   const publicUrl = config['public-url'];
   const listeners = await listenAll(
     config,
     {
       store,
-      ring,
-      reviewPerson,
-      reviewPod: podOf,
+      keyring,
+      reviewUser,
+      reviewPod: cachedReviewPod,
       accounts,
       log,
       ...(publicUrl !== undefined && { publicUrl }),
     },
     metrics,
   );
-  const told = stopped();
+  const stopRequested = stopped();
   const timers = [
-    keepSweeping({ store, log, metrics, onLook: (problem) => tellReady(missing, problem) }),
+    startStoreMaintenance({
+      store,
+      log,
+      metrics,
+      onCheck: (problem) => setReadiness(notReadyReasons, problem),
+    }),
     ...listeners.flatMap(({ timer }) => timer ?? []),
   ];
-  tellReady(missing, undefined);
+  setReadiness(notReadyReasons, undefined);
   const [{ port, tls }, open] = [listeners[0]!, listeners[1]];
   log.info(
     {
@@ -111,9 +116,9 @@ async function serve(
     'server is ready',
   );
   try {
-    await Promise.race([told, lost]);
+    await Promise.race([stopRequested, lost]);
   } finally {
-    missing.add('stopping');
+    notReadyReasons.add('stopping');
     for (const timer of timers) clearInterval(timer);
     await Promise.all(listeners.map(({ server }) => close(server)));
     await store.close();
@@ -122,9 +127,9 @@ async function serve(
 }
 
 /** Marks the server as ready, or as not ready because of `problem`. */
-function tellReady(missing: Set<string>, problem: string | undefined): void {
-  missing.clear();
-  if (problem !== undefined) missing.add(problem);
+function setReadiness(notReadyReasons: Set<string>, problem: string | undefined): void {
+  notReadyReasons.clear();
+  if (problem !== undefined) notReadyReasons.add(problem);
 }
 
 interface Listener {
@@ -136,7 +141,7 @@ interface Listener {
 }
 
 /** A listener's address and certificate files. */
-interface Place {
+interface ListenerConfig {
   host: string;
   port: number;
   cert: string | undefined;
@@ -154,50 +159,60 @@ async function listenAll(
     createDroverServer(context, { metrics, ...tls }),
   );
   if (context.publicUrl === undefined) return [own];
-  const place = {
+  const listenerConfig = {
     host: config['public-host'],
     port: config['public-port'],
     cert: config['public-tls-cert'],
     key: config['public-tls-key'],
   };
-  return [own, await listenAt(place, context.log, (tls) => createPublicServer(context, { metrics, ...tls }))];
+  return [
+    own,
+    await listenAt(listenerConfig, context.log, (tls) => createPublicServer(context, { metrics, ...tls })),
+  ];
 }
 
 async function listenAt(
-  place: Place,
+  listenerConfig: ListenerConfig,
   log: Logger,
   create: (tls: { tls?: { cert: string; key: string } }) => Server,
 ): Promise<Listener> {
-  const tls = await certificateOf(place);
+  const tls = await readCertificate(listenerConfig);
   const server = create(tls === undefined ? {} : { tls });
-  const port = await listen(server, place);
+  const port = await listen(server, listenerConfig);
   return {
     server,
     port,
     tls: tls !== undefined,
-    ...(tls !== undefined && { timer: keepCertificate(server as TlsServer, place, log) }),
+    ...(tls !== undefined && { timer: startCertificateReload(server as TlsServer, listenerConfig, log) }),
   };
 }
 
-async function certificateOf({ cert, key }: Place): Promise<{ cert: string; key: string } | undefined> {
+async function readCertificate({
+  cert,
+  key,
+}: ListenerConfig): Promise<{ cert: string; key: string } | undefined> {
   if (cert === undefined || key === undefined) return undefined;
   return { cert: await readFile(cert, 'utf8'), key: await readFile(key, 'utf8') };
 }
 
 /** Reloads the certificate periodically, because it can be renewed while the server runs. */
-function keepCertificate(server: TlsServer, place: Place, log: Logger): NodeJS.Timeout {
+function startCertificateReload(
+  server: TlsServer,
+  listenerConfig: ListenerConfig,
+  log: Logger,
+): NodeJS.Timeout {
   return setInterval(() => {
-    certificateOf(place)
+    readCertificate(listenerConfig)
       .then((pair) => {
         if (pair !== undefined) server.setSecureContext(pair);
       })
       .catch((error: unknown) => {
         log.warn({ err: error }, 'cannot reload the certificate; continuing with the previous one');
       });
-  }, CERTIFICATE_MS);
+  }, CERTIFICATE_RELOAD_MS);
 }
 
-async function listen(server: Server, { host, port }: Place): Promise<number> {
+async function listen(server: Server, { host, port }: ListenerConfig): Promise<number> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen(port, host, resolve);
@@ -215,4 +230,4 @@ async function close(server: Server): Promise<void> {
   clearTimeout(timer);
 }
 
-await runProgram({ program: SERVER, component: 'server', run });
+await runComponent({ program: SERVER, component: 'server', run });

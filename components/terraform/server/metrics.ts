@@ -3,9 +3,9 @@ import { createHistogram } from '../../../runtime/histogram.js';
 
 export interface ServerMetrics {
   /** Records a completed request. */
-  answered(route: string, status: number, seconds: number): void;
+  recordRequest(route: string, status: number, seconds: number): void;
   /** Records whether the store is reachable. */
-  storeAnswered(isThere: boolean): void;
+  setStoreAvailable(isAvailable: boolean): void;
 }
 
 export function createServerMetrics(registry: Registry): ServerMetrics {
@@ -28,10 +28,10 @@ export function createServerMetrics(registry: Registry): ServerMetrics {
     registers,
   });
   return {
-    answered(operation, status, seconds) {
+    recordRequest(operation, status, seconds) {
       requests.inc({ operation, code: String(status) });
       latency.observe({ operation }, seconds);
     },
-    storeAnswered: (isThere) => store.set(isThere ? 1 : 0),
+    setStoreAvailable: (isAvailable) => store.set(isAvailable ? 1 : 0),
   };
 }

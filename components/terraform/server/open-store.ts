@@ -4,8 +4,8 @@ import type { Logger } from 'pino';
 import { errorMessage } from '../../../api/core/errors.js';
 import { MAX_LOG_BYTES } from '../../../api/terraform/bounds.js';
 import { LOG_STREAMS } from '../../../api/terraform/operation-terms.js';
-import type { KeyRing } from '../../../runtime/encryption/key-ring.js';
-import { StoreUnavailable, type Backend } from '../store/backend.js';
+import type { Keyring } from '../../../runtime/encryption/key-ring.js';
+import { StoreUnavailable, type StoreBackend } from '../store/backend.js';
 import { openFileBackend } from '../store/files/file-backend.js';
 import { openPostgresBackend } from '../store/postgres/postgres-backend.js';
 import { openStateStore, type StateStore } from '../store/state-store.js';
@@ -13,10 +13,10 @@ import type { ServerConfig } from './config.js';
 import type { ServerMetrics } from './metrics.js';
 
 /** The store's settings for operation logs. */
-export const LOGS = { streams: LOG_STREAMS, maxLogBytes: MAX_LOG_BYTES };
+export const STORE_LOG_OPTIONS = { streams: LOG_STREAMS, maxLogBytes: MAX_LOG_BYTES };
 
-const AGAIN_MS = 1000;
-const LOOK_MS = 10_000;
+const RETRY_MS = 1000;
+const CHECK_MS = 10_000;
 const SWEEP_MS = 60 * 60_000;
 
 export interface OpenStore {
@@ -32,11 +32,11 @@ export interface OpenStore {
  */
 export async function openStore(
   config: Pick<ServerConfig, 'store-dir' | 'store-url' | 'store-connections'>,
-  options: { ring: KeyRing; log: Logger; onWait: (problem: string) => void },
+  options: { keyring: Keyring; log: Logger; onWait: (problem: string) => void },
 ): Promise<OpenStore> {
-  const { ring, log, onWait } = options;
+  const { keyring, log, onWait } = options;
   const { 'store-dir': folder, 'store-url': url = '', 'store-connections': connections } = config;
-  const open = async (): Promise<{ backend: Backend; lost: Promise<never> }> => {
+  const open = async (): Promise<{ backend: StoreBackend; lost: Promise<never> }> => {
     if (folder !== undefined) {
       const backend = await openFileBackend({ folder });
       return { backend, lost: backend.lost };
@@ -44,40 +44,40 @@ export async function openStore(
     const backend = await openPostgresBackend({
       url,
       connections,
-      onTrouble: (error) => log.warn({ err: error }, "lost a connection to the store's database"),
+      onIdleError: (error) => log.warn({ err: error }, "lost a connection to the store's database"),
     });
     return { backend, lost: new Promise<never>(() => undefined) };
   };
   for (;;) {
     try {
       const { backend, lost } = await open();
-      return { store: await openStateStore({ backend, ring, ...LOGS }), lost };
+      return { store: await openStateStore({ backend, keyring, ...STORE_LOG_OPTIONS }), lost };
     } catch (error) {
       if (!(error instanceof StoreUnavailable)) throw error;
       log.warn({ err: error }, 'the store cannot be reached; trying again');
       onWait(error.message);
     }
-    await sleep(AGAIN_MS);
+    await sleep(RETRY_MS);
   }
 }
 
 /** Checks the store's availability every ten seconds, and removes expired data every hour. */
-export function keepSweeping(options: {
+export function startStoreMaintenance(options: {
   store: StateStore;
   log: Logger;
-  metrics: Pick<ServerMetrics, 'storeAnswered'>;
-  onLook: (problem: string | undefined) => void;
+  metrics: Pick<ServerMetrics, 'setStoreAvailable'>;
+  onCheck: (problem: string | undefined) => void;
 }): NodeJS.Timeout {
-  const { store, log, metrics, onLook } = options;
+  const { store, log, metrics, onCheck } = options;
   let sweptAt = 0;
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     try {
-      await store.look();
-      metrics.storeAnswered(true);
-      onLook(undefined);
+      await store.ping();
+      metrics.setStoreAvailable(true);
+      onCheck(undefined);
     } catch (error) {
-      metrics.storeAnswered(false);
-      onLook(errorMessage(error));
+      metrics.setStoreAvailable(false);
+      onCheck(errorMessage(error));
       return;
     }
     if (Date.now() - sweptAt < SWEEP_MS) return;
@@ -86,8 +86,8 @@ export function keepSweeping(options: {
       log.warn({ err: error }, 'cannot remove expired data; retrying in an hour');
     });
   };
-  let inTurn: Promise<void> = look();
+  let queue: Promise<void> = check();
   return setInterval(() => {
-    inTurn = inTurn.then(look);
-  }, LOOK_MS);
+    queue = queue.then(check);
+  }, CHECK_MS);
 }

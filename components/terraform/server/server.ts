@@ -1,7 +1,7 @@
 /** Assembles the routes of the server's two listeners. */
 import type { Server } from 'node:http';
-import { callerOf } from './auth/callers.js';
-import { callerOrProgram } from './auth/pods.js';
+import { authenticateCaller } from './auth/callers.js';
+import { resolveComponentCaller } from './auth/pods.js';
 import type { ServerContext } from './context.js';
 import { createRouteServer } from './http/serve.js';
 import type { ServerMetrics } from './metrics.js';
@@ -26,7 +26,8 @@ export function createDroverServer(
       ...taskRoutes(context),
       ...stateRoutes(context),
     ],
-    callerOf: async (request) => callerOrProgram(await callerOf(request, context.ring), context),
+    authenticate: async (request) =>
+      resolveComponentCaller(await authenticateCaller(request, context.keyring), context),
     metrics,
     log: context.log,
     ...(tls !== undefined && { tls }),
@@ -43,7 +44,7 @@ export function createPublicServer(
 ): Server {
   return createRouteServer({
     routes: publicRoutes(context),
-    callerOf: (request) => callerOf(request, context.ring),
+    authenticate: (request) => authenticateCaller(request, context.keyring),
     errors: jsonApiErrors,
     requestMs: CALLBACK_MS,
     metrics,

@@ -1,8 +1,8 @@
 /** Validates a state while it is being stored, so that an incomplete state never reaches the store (T8.4, T8.5). */
 import { createStateReader, type StateFacts, type StateReading } from '../../../api/terraform/state.js';
-import type { Contents } from '../store/contents.js';
+import type { ContentStore } from '../store/contents.js';
 import type { NewState } from '../store/versions.js';
-import { Refusal } from './http/refusal.js';
+import { RequestRefused } from './http/refusal.js';
 
 /**
  * Stores a state if it is complete.
@@ -10,8 +10,8 @@ import { Refusal } from './http/refusal.js';
  * @param accept called with the state's digest; throws to reject it
  * @throws RequestRefused `NotWhole`
  */
-export async function keepState(
-  contents: Contents,
+export async function storeCompleteState(
+  contents: ContentStore,
   workspace: string,
   source: AsyncIterable<Uint8Array>,
   accept?: (digest: string) => void,
@@ -29,7 +29,7 @@ export async function keepState(
     }
     const reading = reader.end();
     if (reading.kind !== 'whole')
-      throw new Refusal('NotWhole', `the body is not a complete state: ${reading.problem}`);
+      throw new RequestRefused('NotWhole', `the body is not a complete state: ${reading.problem}`);
     ({ facts } = reading);
   };
   const content = await contents.keep(workspace, read(), accept);
@@ -37,7 +37,7 @@ export async function keepState(
 }
 
 /** Scans a stored state for its metadata and byte offsets. */
-export async function lookThrough(
+export async function scanStoredState(
   source: AsyncIterable<Uint8Array>,
 ): Promise<Extract<StateReading, { kind: 'whole' }>> {
   const reader = createStateReader();
@@ -48,7 +48,7 @@ export async function lookThrough(
 }
 
 /** Replaces the digits of the serial in a state and leaves every other byte unchanged. */
-export async function* withSerial(
+export async function* replaceSerial(
   source: AsyncIterable<Uint8Array>,
   { start, end }: { start: number; end: number },
   serial: number,

@@ -8,31 +8,31 @@ export const PRIVATE_FILE = 0o600;
 const PRIVATE_FOLDER = 0o700;
 
 /** Creates a folder that only its owner can access. */
-export async function makePrivate(folder: string): Promise<void> {
+export async function createPrivateFolder(folder: string): Promise<void> {
   await mkdir(folder, { recursive: true, mode: PRIVATE_FOLDER });
 }
 
 /** Writes a file atomically and durably. */
 export async function writeDurably(path: string, content: string | Uint8Array): Promise<void> {
-  const draft = `${path}.${randomUUID()}`;
-  await writeSynced(draft, content);
-  await rename(draft, path);
+  const tempPath = `${path}.${randomUUID()}`;
+  await writeSynced(tempPath, content);
+  await rename(tempPath, path);
   await syncFolder(dirname(path));
 }
 
 /** Like {@link writeDurably}, but only if the file does not exist. @returns whether it was written */
 export async function writeOnce(path: string, content: string | Uint8Array): Promise<boolean> {
-  const draft = `${path}.${randomUUID()}`;
-  await writeSynced(draft, content);
+  const tempPath = `${path}.${randomUUID()}`;
+  await writeSynced(tempPath, content);
   try {
-    await link(draft, path);
+    await link(tempPath, path);
     await syncFolder(dirname(path));
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
     throw error;
   } finally {
-    await rm(draft, { force: true });
+    await rm(tempPath, { force: true });
   }
 }
 

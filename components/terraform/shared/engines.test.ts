@@ -12,7 +12,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-async function program(path: string, prints: string): Promise<string> {
+async function writeExecutable(path: string, prints: string): Promise<string> {
   const full = join(folder, path);
   await mkdir(join(full, '..'), { recursive: true });
   await writeFile(full, `#!/bin/sh\necho '${prints}'\n`);
@@ -26,13 +26,13 @@ const found = async () =>
   );
 
 it('finds engines in the files and directories of DROVER_ENGINES, then on the PATH [T2.4]', async () => {
-  await program('bin/terraform', 'Terraform v1.9.8');
-  await program('bin/tofu', 'OpenTofu v1.12.6');
-  const one = await program('one/of-our-own', 'Terraform v1.5.7');
-  await program('many/terraform_1.11.4', 'Terraform v1.11.4');
-  await program('many/tofu-1.9.0-rc1', 'OpenTofu v1.9.0-rc1');
-  await program('many/terraform-docs', 'terraform-docs version v0.19.0');
-  await program('many/README', 'Terraform v9.9.9');
+  await writeExecutable('bin/terraform', 'Terraform v1.9.8');
+  await writeExecutable('bin/tofu', 'OpenTofu v1.12.6');
+  const one = await writeExecutable('one/of-our-own', 'Terraform v1.5.7');
+  await writeExecutable('many/terraform_1.11.4', 'Terraform v1.11.4');
+  await writeExecutable('many/tofu-1.9.0-rc1', 'OpenTofu v1.9.0-rc1');
+  await writeExecutable('many/terraform-docs', 'terraform-docs version v0.19.0');
+  await writeExecutable('many/README', 'Terraform v9.9.9');
   env.DROVER_ENGINES = `${one}:${join(folder, 'many')}`;
   expect((await found()).map(({ name, version, source }) => `${name} ${version} ${source}`)).toEqual([
     'terraform 1.5.7 DROVER_ENGINES',
@@ -44,7 +44,7 @@ it('finds engines in the files and directories of DROVER_ENGINES, then on the PA
 });
 
 it('lists a binary once, under the first path found', async () => {
-  const real = await program('bin/terraform', 'Terraform v1.9.8');
+  const real = await writeExecutable('bin/terraform', 'Terraform v1.9.8');
   await mkdir(join(folder, 'links'));
   await symlink(real, join(folder, 'links', 'terraform'));
   env.DROVER_ENGINES = join(folder, 'links');
@@ -54,7 +54,7 @@ it('lists a binary once, under the first path found', async () => {
 it('skips a configured path that is not an engine, and gives the reason [T2.4]', async () => {
   const text = join(folder, 'text');
   await writeFile(text, 'x');
-  const other = await program('terraform', 'nothing of the kind');
+  const other = await writeExecutable('terraform', 'nothing of the kind');
   env.DROVER_ENGINES = [join(folder, 'absent'), text, other].join(':');
   const { passedOver } = await findEngines(env);
   expect(passedOver).toEqual([
@@ -65,7 +65,7 @@ it('skips a configured path that is not an engine, and gives the reason [T2.4]',
 });
 
 it('does not pass secrets from the environment to the version command', async () => {
-  await program('bin/terraform', 'Terraform v1.9.8');
+  await writeExecutable('bin/terraform', 'Terraform v1.9.8');
   await writeFile(
     join(folder, 'bin/terraform'),
     `#!/bin/sh\necho "Terraform v1.9.8"; env > '${folder}/seen'\n`,

@@ -16,7 +16,7 @@ export interface InstalledEngine {
 }
 
 /** A path that was skipped, and the reason. */
-export interface PassedOver {
+export interface SkippedEnginePath {
   path: string;
   reason: string;
 }
@@ -32,18 +32,18 @@ const VERSION_TIMEOUT_MS = 20_000;
  */
 export async function findEngines(
   env: NodeJS.ProcessEnv,
-): Promise<{ engines: InstalledEngine[]; passedOver: PassedOver[] }> {
-  const passedOver: PassedOver[] = [];
+): Promise<{ engines: InstalledEngine[]; passedOver: SkippedEnginePath[] }> {
+  const passedOver: SkippedEnginePath[] = [];
   const candidates: { path: string; source: InstalledEngine['source'] }[] = [];
   for (const place of (env.DROVER_ENGINES ?? '').split(delimiter).filter((each) => each !== '')) {
-    const found = await programsIn(place);
+    const found = await findExecutables(place);
     if ('reason' in found) passedOver.push(found);
     else candidates.push(...found.paths.map((path) => ({ path, source: 'DROVER_ENGINES' as const })));
   }
   for (const folder of (env.PATH ?? '').split(delimiter).filter((each) => each !== '')) {
     for (const name of ['terraform', 'tofu']) {
       const path = join(folder, name);
-      if (await isProgram(path)) candidates.push({ path, source: 'PATH' });
+      if (await isExecutable(path)) candidates.push({ path, source: 'PATH' });
     }
   }
   const engines: InstalledEngine[] = [];
@@ -52,28 +52,28 @@ export async function findEngines(
     const real = await realpath(path);
     if (seen.has(real)) continue;
     seen.add(real);
-    const told = await askVersion(path, env);
-    if (told === undefined)
+    const reported = await queryVersion(path, env);
+    if (reported === undefined)
       passedOver.push({ path, reason: 'it does not report a Terraform or OpenTofu version' });
-    else engines.push({ ...told, path, source });
+    else engines.push({ ...reported, path, source });
   }
   return { engines, passedOver };
 }
 
-async function programsIn(place: string): Promise<{ paths: string[] } | PassedOver> {
+async function findExecutables(place: string): Promise<{ paths: string[] } | SkippedEnginePath> {
   const found = await stat(place).catch(() => undefined);
   if (found === undefined) return { path: place, reason: 'it does not exist' };
   if (!found.isDirectory()) {
-    return (await isProgram(place)) ? { paths: [place] } : { path: place, reason: 'it is not executable' };
+    return (await isExecutable(place)) ? { paths: [place] } : { path: place, reason: 'it is not executable' };
   }
   const paths = (await readdir(place)).sort().map((name) => join(place, name));
-  const programs = await Promise.all(
-    paths.map(async (path) => ENGINE_FILE.test(basename(path)) && (await isProgram(path))),
+  const executables = await Promise.all(
+    paths.map(async (path) => ENGINE_FILE.test(basename(path)) && (await isExecutable(path))),
   );
-  return { paths: paths.filter((_, index) => programs[index]) };
+  return { paths: paths.filter((_, index) => executables[index]) };
 }
 
-async function isProgram(path: string): Promise<boolean> {
+async function isExecutable(path: string): Promise<boolean> {
   const found = await stat(path).catch(() => undefined);
   if (found?.isFile() !== true) return false;
   return access(path, constants.X_OK).then(
@@ -83,7 +83,7 @@ async function isProgram(path: string): Promise<boolean> {
 }
 
 /** Queries a binary's name and version. Returns undefined if it is not an engine. */
-function askVersion(
+function queryVersion(
   path: string,
   env: NodeJS.ProcessEnv,
 ): Promise<Pick<InstalledEngine, 'name' | 'version'> | undefined> {

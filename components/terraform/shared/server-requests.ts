@@ -63,9 +63,9 @@ export interface ServerRequests {
 /** The idle timeout of a connection, in milliseconds. */
 const IDLE_MS = 10_000;
 /** The size limit of a JSON response, which must fit a pin or an operation with its result. */
-const MAX_ANSWER = 8 << 20;
+const MAX_RESPONSE_BYTES = 8 << 20;
 /** Matches a `.` or `..` path segment. */
-const CLIMBS = /(^|[/\\])(\.|%2e){1,2}([/\\?#]|$)/i;
+const DOT_SEGMENT = /(^|[/\\])(\.|%2e){1,2}([/\\?#]|$)/i;
 const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|\[::1\])$/;
 
 /**
@@ -114,37 +114,37 @@ export async function openServerRequests(options: {
   }
 
   /** Sends one request and checks the response for an error. */
-  async function ask<T>(
-    what: Request,
+  async function execute<T>(
+    target: Request,
     send: (request: ClientRequest) => Promise<void> | void,
-    read: (answer: IncomingMessage) => Promise<T>,
+    read: (response: IncomingMessage) => Promise<T>,
   ): Promise<T> {
     // Prevent path traversal: a crafted ID must not reach another path that this token can read.
-    if (CLIMBS.test(what.path))
-      throw new ServerRefused(400, 'BadRequest', `${what.path} is not a valid path`);
+    if (DOT_SEGMENT.test(target.path))
+      throw new ServerRefused(400, 'BadRequest', `${target.path} is not a valid path`);
     try {
-      const answer = await open(what, send);
-      const status = answer.statusCode ?? 0;
-      if (status >= 200 && status < 300) return await read(answer);
-      const error = await errorOf(answer);
+      const response = await open(target, send);
+      const status = response.statusCode ?? 0;
+      if (status >= 200 && status < 300) return await read(response);
+      const error = await readError(response);
       if (status >= 500 || status === 429 || status === 408) throw new ServerUnavailable(error.message);
       throw new ServerRefused(status, error.reason, error.message);
     } catch (error) {
       if (error instanceof ServerRefused || error instanceof ServerUnavailable) throw error;
       const message = errorMessage(error);
-      throw new ServerUnavailable(`${what.method} ${what.path}: ${message}`, { cause: error });
+      throw new ServerUnavailable(`${target.method} ${target.path}: ${message}`, { cause: error });
     }
   }
 
-  const get = <T>(path: string, read: (answer: IncomingMessage) => Promise<T>): Promise<T> =>
-    ask({ method: 'GET', path }, (request) => void request.end(), read);
+  const get = <T>(path: string, read: (response: IncomingMessage) => Promise<T>): Promise<T> =>
+    execute({ method: 'GET', path }, (request) => void request.end(), read);
 
   return {
     json<T>(method: string, path: string, body?: unknown) {
-      if (body === undefined) return ask({ method, path }, (request) => void request.end(), readJson<T>);
+      if (body === undefined) return execute({ method, path }, (request) => void request.end(), readJson<T>);
       const text = JSON.stringify(body);
       const headers = { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) };
-      return ask({ method, path, headers }, (request) => void request.end(text), readJson<T>);
+      return execute({ method, path, headers }, (request) => void request.end(text), readJson<T>);
     },
     sendBytes<T>(path: string, bytes: Buffer) {
       const digest = createHash('sha256').update(bytes).digest('hex');
@@ -153,21 +153,21 @@ export async function openServerRequests(options: {
         'content-length': bytes.length,
         [digestHeader]: digest,
       };
-      return ask({ method: 'PUT', path, headers }, (request) => void request.end(bytes), readJson<T>);
+      return execute({ method: 'PUT', path, headers }, (request) => void request.end(bytes), readJson<T>);
     },
     sendFile<T>(path: string, file: string, digest: string) {
       const headers = { 'content-type': 'application/octet-stream', [digestHeader]: digest };
       const send = (request: ClientRequest): Promise<void> => pipeline(createReadStream(file), request);
-      return ask({ method: 'PUT', path, headers }, send, readJson<T>);
+      return execute({ method: 'PUT', path, headers }, send, readJson<T>);
     },
     fetchFile: (path, file) =>
-      get(path, async (answer) => {
-        if (answer.statusCode !== 204) return readInto(answer, file);
-        answer.resume();
+      get(path, async (response) => {
+        if (response.statusCode !== 204) return readInto(response, file);
+        response.resume();
         return undefined;
       }),
-    digestOf: (path) => get(path, (answer) => readInto(answer, undefined)),
-    bytes: (path, maxBytes) => get(path, (answer) => readBytes(answer, maxBytes)),
+    digestOf: (path) => get(path, (response) => readInto(response, undefined)),
+    bytes: (path, maxBytes) => get(path, (response) => readBytes(response, maxBytes)),
     close: () => agent.destroy(),
   };
 }
@@ -179,7 +179,7 @@ interface Request {
 }
 
 /** Computes the digest of a body, and writes the body to a file if a path is given. */
-async function readInto(answer: IncomingMessage, path: string | undefined): Promise<string> {
+async function readInto(response: IncomingMessage, path: string | undefined): Promise<string> {
   const hash = createHash('sha256');
   const counted = async function* (source: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
     for await (const chunk of source) {
@@ -187,34 +187,35 @@ async function readInto(answer: IncomingMessage, path: string | undefined): Prom
       yield chunk;
     }
   };
-  if (path === undefined) for await (const _ of counted(answer)) void _;
-  else await pipeline(answer, counted, createWriteStream(path, { mode: PRIVATE_FILE }));
+  if (path === undefined) for await (const _ of counted(response)) void _;
+  else await pipeline(response, counted, createWriteStream(path, { mode: PRIVATE_FILE }));
   return hash.digest('hex');
 }
 
-async function readJson<T>(answer: IncomingMessage): Promise<T> {
-  const value = parse((await readBytes(answer, MAX_ANSWER)).toString('utf8'));
+async function readJson<T>(response: IncomingMessage): Promise<T> {
+  const value = parse((await readBytes(response, MAX_RESPONSE_BYTES)).toString('utf8'));
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw new ServerUnavailable('the response is not a JSON object');
   return value as T;
 }
 
-async function errorOf(answer: IncomingMessage): Promise<{ reason: string; message: string }> {
-  const value = parse((await readBytes(answer, MAX_ANSWER)).toString('utf8')) as
+async function readError(response: IncomingMessage): Promise<{ reason: string; message: string }> {
+  const value = parse((await readBytes(response, MAX_RESPONSE_BYTES)).toString('utf8')) as
     | { error?: { reason?: unknown; message?: unknown } | null }
     | null
     | undefined;
   const { reason, message } = value?.error ?? {};
   return {
     reason: typeof reason === 'string' ? reason : 'Unknown',
-    message: typeof message === 'string' ? message : `the server responded with status ${answer.statusCode}`,
+    message:
+      typeof message === 'string' ? message : `the server responded with status ${response.statusCode}`,
   };
 }
 
-async function readBytes(answer: IncomingMessage, maxBytes: number): Promise<Buffer> {
+async function readBytes(response: IncomingMessage, maxBytes: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
-  for await (const chunk of answer as AsyncIterable<Buffer>) {
+  for await (const chunk of response as AsyncIterable<Buffer>) {
     bytes += chunk.length;
     if (bytes > maxBytes) throw new ServerUnavailable(`the response is longer than ${maxBytes} bytes`);
     chunks.push(chunk);

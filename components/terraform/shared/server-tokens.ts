@@ -3,7 +3,7 @@
  * keyring. Tokens are not stored anywhere; a token is valid as long as its key is in the keyring.
  */
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto';
-import type { EncryptionKey, KeyRing } from '../../../runtime/encryption/key-ring.js';
+import type { EncryptionKey, Keyring } from '../../../runtime/encryption/key-ring.js';
 
 /** The purposes of tokens. A `pool`, `operation` or `task` token also names its subject. */
 export const TOKEN_PURPOSES = ['bridge', 'worker', 'pool', 'operation', 'task'] as const;
@@ -19,11 +19,11 @@ export interface TokenBearer {
 const VERSION = 'drover1';
 
 /** Issues a token signed with the keyring's active key. */
-export async function mintToken(
-  ring: Pick<KeyRing, 'active'>,
+export async function mintServerToken(
+  keyring: Pick<Keyring, 'active'>,
   { purpose, id }: TokenBearer,
 ): Promise<string> {
-  const key = await ring.active();
+  const key = await keyring.active();
   return [VERSION, purpose, encode(id), encode(key.id), mac(key, { purpose, id }).toString('base64url')].join(
     '.',
   );
@@ -32,18 +32,18 @@ export async function mintToken(
 /**
  * Verifies a token and returns its subject. Returns undefined if the token is invalid or its key is not in the keyring.
  */
-export async function readToken(
-  ring: Pick<KeyRing, 'find'>,
+export async function verifyServerToken(
+  keyring: Pick<Keyring, 'find'>,
   token: string,
 ): Promise<TokenBearer | undefined> {
   const [version, word, idPart = '', keyPart = '', macPart = '', ...more] = token.split('.');
   const purpose = TOKEN_PURPOSES.find((each) => each === word);
   if (version !== VERSION || purpose === undefined || more.length > 0) return undefined;
   const bearer = { purpose, id: decode(idPart) };
-  const key = await ring.find(decode(keyPart));
+  const key = await keyring.find(decode(keyPart));
   if (key === undefined) return undefined;
-  const [said, right] = [Buffer.from(macPart, 'base64url'), mac(key, bearer)];
-  return said.length === right.length && timingSafeEqual(said, right) ? bearer : undefined;
+  const [actual, expected] = [Buffer.from(macPart, 'base64url'), mac(key, bearer)];
+  return actual.length === expected.length && timingSafeEqual(actual, expected) ? bearer : undefined;
 }
 
 /** Whether a token has this server's format. A Kubernetes token is a three-part JWT. */

@@ -7,7 +7,7 @@
  * The records of one workspace, inside a transaction. A key consists of segments of letters, digits and `-`, separated
  * by `/`.
  */
-export interface Records {
+export interface BackendRecords {
   get: (key: string) => Promise<Buffer | undefined>;
   /** Later reads in the same transaction see the write. */
   put: (key: string, value: Buffer) => Promise<void>;
@@ -25,7 +25,7 @@ export interface BlobEntry {
 }
 
 /** Stores records and blobs. Every method throws {@link StoreUnavailable} if the storage is unreachable. */
-export interface Backend {
+export interface StoreBackend {
   /**
    * Runs a transaction on the records of a workspace. Transactions of one workspace are serialized across all callers.
    * Once the promise resolves, all writes are durable, even after a power loss. If `work` throws, nothing is written.
@@ -34,7 +34,7 @@ export interface Backend {
    */
   transact<T>(
     workspace: string,
-    work: (records: Records) => Promise<T>,
+    work: (records: BackendRecords) => Promise<T>,
     options?: { soft?: boolean },
   ): Promise<T>;
   /** Binds a run to a workspace unless it is already bound. @returns the workspace of the first binding */

@@ -6,7 +6,10 @@ export interface Block {
 /**
  * Splits a stream into fixed-size blocks. The last block may be shorter, and an empty stream yields one empty block.
  */
-export async function* blocksOf(source: AsyncIterable<Uint8Array>, size: number): AsyncIterable<Block> {
+export async function* splitIntoBlocks(
+  source: AsyncIterable<Uint8Array>,
+  size: number,
+): AsyncIterable<Block> {
   let parts: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of source) {

@@ -1,10 +1,10 @@
 /** Streams content into and out of the store. */
 import { createHash, randomBytes } from 'node:crypto';
-import { StoreDamaged, type Backend } from './backend.js';
-import type { Seals } from './seals.js';
-import type { Content } from './rows.js';
+import { StoreDamaged, type StoreBackend } from './backend.js';
+import type { StoreCipher } from './seals.js';
+import type { StoredContent } from './rows.js';
 
-export interface Contents {
+export interface ContentStore {
   /**
    * Stores content. It has no owner until a record refers to it, and is swept if none does within a day.
    *
@@ -14,22 +14,22 @@ export interface Contents {
     workspace: string,
     source: AsyncIterable<Uint8Array>,
     accept?: (digest: string) => void,
-  ): Promise<Content>;
+  ): Promise<StoredContent>;
   /**
    * Streams content. Throws StoreDamaged, at the latest at the end of the stream, if it differs from what was stored.
    */
-  read(workspace: string, content: Content): AsyncIterable<Buffer>;
+  read(workspace: string, content: StoredContent): AsyncIterable<Buffer>;
   /** Removes content that no record refers to. */
-  discard(workspace: string, content: Content): Promise<void>;
+  discard(workspace: string, content: StoredContent): Promise<void>;
 }
 
 /** Stores content as encrypted blobs, each under a unique name that starts with its keyed digest. */
-export function createContents(backend: Backend, seals: Seals): Contents {
+export function createContentStore(backend: StoreBackend, cipher: StoreCipher): ContentStore {
   return {
     async keep(workspace, source, accept) {
       const hash = createHash('sha256');
       let bytes = 0;
-      let kept: Content | undefined;
+      let kept: StoredContent | undefined;
       const counted = async function* (): AsyncIterable<Uint8Array> {
         for await (const chunk of source) {
           hash.update(chunk);
@@ -38,16 +38,16 @@ export function createContents(backend: Backend, seals: Seals): Contents {
         }
         const digest = hash.digest('hex');
         accept?.(digest);
-        const keyed = await seals.keyedDigest(workspace, digest);
+        const keyed = await cipher.keyedDigest(workspace, digest);
         // Each blob belongs to one record, so it can be removed with that record without reference counting.
         kept = { digest, bytes, keyed, blob: `${keyed}.${randomBytes(8).toString('hex')}` };
       };
-      await backend.putBlob(workspace, seals.sealBlob(workspace, counted()), () => kept!.blob);
+      await backend.putBlob(workspace, cipher.encryptBlob(workspace, counted()), () => kept!.blob);
       return kept!;
     },
     async *read(workspace, { digest, blob }) {
       const hash = createHash('sha256');
-      for await (const chunk of seals.openBlob(workspace, backend.getBlob(workspace, blob))) {
+      for await (const chunk of cipher.decryptBlob(workspace, backend.getBlob(workspace, blob))) {
         hash.update(chunk);
         yield chunk;
       }

@@ -1,10 +1,10 @@
 /** Stores records as encrypted JSON, each bound to its workspace and key. */
-import type { Backend, Records } from './backend.js';
-import type { Seals } from './seals.js';
+import type { StoreBackend, BackendRecords } from './backend.js';
+import type { StoreCipher } from './seals.js';
 import type { WorkspaceRow } from './rows.js';
 
 /** The decrypted records of one workspace, inside a transaction. */
-export interface Documents {
+export interface WorkspaceDocuments {
   readonly workspace: string;
   get<T>(key: string): Promise<T | undefined>;
   put(key: string, row: unknown): Promise<void>;
@@ -25,7 +25,7 @@ export interface Documents {
 /** Runs `work` on the records of a workspace as one transaction. */
 export type Transact = <T>(
   workspace: string,
-  work: (documents: Documents) => Promise<T>,
+  work: (documents: WorkspaceDocuments) => Promise<T>,
   options?: { soft?: boolean },
 ) => Promise<T>;
 
@@ -34,12 +34,12 @@ const WORKSPACE = 'workspace';
 /**
  * Creates the transaction function. Dropped blobs are removed after the commit, and any that remain are swept later.
  */
-export function createTransact(backend: Backend, seals: Seals): Transact {
+export function createTransact(backend: StoreBackend, cipher: StoreCipher): Transact {
   return async (workspace, work, options) => {
     const dropped: string[] = [];
     const result = await backend.transact(
       workspace,
-      (records) => work(documentsOf(records, { workspace, seals, dropped })),
+      (records) => work(createDocuments(records, { workspace, cipher, dropped })),
       options,
     );
     for (const blob of dropped) await backend.deleteBlob(workspace, blob).catch(() => undefined);
@@ -47,18 +47,18 @@ export function createTransact(backend: Backend, seals: Seals): Transact {
   };
 }
 
-function documentsOf(
-  records: Records,
-  { workspace, seals, dropped }: { workspace: string; seals: Seals; dropped: string[] },
-): Documents {
-  const placeOf = (key: string): string => `${workspace}/${key}`;
-  const documents: Documents = {
+function createDocuments(
+  records: BackendRecords,
+  { workspace, cipher, dropped }: { workspace: string; cipher: StoreCipher; dropped: string[] },
+): WorkspaceDocuments {
+  const locationOf = (key: string): string => `${workspace}/${key}`;
+  const documents: WorkspaceDocuments = {
     workspace,
     async getBytes(key) {
       const sealed = await records.get(key);
-      return sealed === undefined ? undefined : seals.openRecord(placeOf(key), sealed);
+      return sealed === undefined ? undefined : cipher.decryptRecord(locationOf(key), sealed);
     },
-    putBytes: async (key, bytes) => records.put(key, await seals.sealRecord(placeOf(key), bytes)),
+    putBytes: async (key, bytes) => records.put(key, await cipher.encryptRecord(locationOf(key), bytes)),
     async get<T>(key: string) {
       const bytes = await documents.getBytes(key);
       return bytes === undefined ? undefined : (JSON.parse(bytes.toString('utf8')) as T);
@@ -69,7 +69,7 @@ function documentsOf(
     async list<T>(folder: string) {
       const found: { key: string; row: T }[] = [];
       for (const { key, value } of await records.entries(folder)) {
-        const bytes = await seals.openRecord(placeOf(key), value);
+        const bytes = await cipher.decryptRecord(locationOf(key), value);
         found.push({ key, row: JSON.parse(bytes.toString('utf8')) as T });
       }
       return found;

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import type { Documents } from './documents.js';
+import type { WorkspaceDocuments } from './documents.js';
 import { appendLog, readLog } from './logs.js';
 
 /** In-memory records, so that tests can inspect the stored log chunks. */
-function pieces(): Documents & { all: Map<string, Buffer> } {
+function inMemoryDocuments(): WorkspaceDocuments & { all: Map<string, Buffer> } {
   const all = new Map<string, Buffer>();
   return {
     all,
@@ -12,13 +12,13 @@ function pieces(): Documents & { all: Map<string, Buffer> } {
     delete: (key: string) => Promise.resolve(void all.delete(key)),
     keys: (folder: string) =>
       Promise.resolve([...all.keys()].filter((key) => key.startsWith(`${folder}/`)).sort()),
-  } as unknown as Documents & { all: Map<string, Buffer> };
+  } as unknown as WorkspaceDocuments & { all: Map<string, Buffer> };
 }
 
 const MIB = 1024 ** 2;
 
 it('keeps the first and last 32 MiB of a 100 MiB log and marks the omitted bytes [T1.6]', async () => {
-  const documents = pieces();
+  const documents = inMemoryDocuments();
   let stored = 0;
   for (let i = 0; i < 100; i += 1) {
     const text = String(i % 10).repeat(MIB);
@@ -38,7 +38,7 @@ it('keeps the first and last 32 MiB of a 100 MiB log and marks the omitted bytes
 });
 
 it('merges small parts and stores a repeated part once', async () => {
-  const documents = pieces();
+  const documents = inMemoryDocuments();
   let stored = 0;
   for (let i = 0; i < 200; i += 1) {
     stored = await appendLog(

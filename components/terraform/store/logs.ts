@@ -2,7 +2,7 @@
  * Stores an operation's log in pieces. For a long log, half of the size limit goes to its beginning and half to its end
  * (T1.6). The middle is dropped, and readers see a note about the gap.
  */
-import type { Documents } from './documents.js';
+import type { WorkspaceDocuments } from './documents.js';
 
 /** New text of a stream, starting at byte `offset`. */
 export interface LogPart {
@@ -15,7 +15,7 @@ const PIECE_BYTES = 64 * 1024;
 const DIGITS = 15;
 
 /** Runs `work` in a transaction. */
-type Within = <T>(work: (documents: Documents) => Promise<T>) => Promise<T>;
+type InTransaction = <T>(work: (documents: WorkspaceDocuments) => Promise<T>) => Promise<T>;
 
 /**
  * Appends the bytes of a part that are not stored yet.
@@ -25,12 +25,12 @@ type Within = <T>(work: (documents: Documents) => Promise<T>) => Promise<T>;
  * @returns the stream's new length. A part that would leave a gap is not stored.
  */
 export async function appendLog(
-  documents: Documents,
+  documents: WorkspaceDocuments,
   log: string,
   part: LogPart | undefined,
   { stored, maxBytes }: { stored: number; maxBytes: number },
 ): Promise<number> {
-  if (stored === 0 && part?.offset === 0) await forget(documents, log);
+  if (stored === 0 && part?.offset === 0) await deleteLog(documents, log);
   if (part === undefined || part.offset > stored) return stored;
   const fresh = Buffer.from(part.text).subarray(stored - part.offset);
   if (fresh.length === 0) return stored;
@@ -45,13 +45,13 @@ export async function appendLog(
   if (isOpen) await documents.putBytes(last, Buffer.concat([piece, fresh]));
   else await documents.putBytes(keyOf(log, stored), fresh);
   const end = stored + fresh.length;
-  await leaveOut(documents, keys, { end, half: maxBytes / 2 });
+  await dropMiddle(documents, keys, { end, half: maxBytes / 2 });
   return end;
 }
 
 /** Removes the pieces between the retained beginning and end. */
-async function leaveOut(
-  documents: Documents,
+async function dropMiddle(
+  documents: WorkspaceDocuments,
   keys: readonly string[],
   { end, half }: { end: number; half: number },
 ): Promise<void> {
@@ -63,12 +63,12 @@ async function leaveOut(
 }
 
 /** Deletes a stream that is restarting because some of it was lost. */
-async function forget(documents: Documents, log: string): Promise<void> {
+async function deleteLog(documents: WorkspaceDocuments, log: string): Promise<void> {
   for (const key of await documents.keys(folderOf(log))) await documents.delete(key);
 }
 
 /** Streams a log from an offset, with a marker line where bytes were dropped. */
-export async function* readLog(within: Within, log: string, offset: number): AsyncIterable<Buffer> {
+export async function* readLog(within: InTransaction, log: string, offset: number): AsyncIterable<Buffer> {
   const keys = await within((documents) => documents.keys(folderOf(log)));
   let at = offset;
   for (const key of keys) {

@@ -2,24 +2,24 @@
 import { createHash } from 'node:crypto';
 import type { Transact } from './documents.js';
 
-interface Named {
+interface NamespacedName {
   namespace: string;
   name: string;
 }
 
 /** An index from names to UIDs. States are stored by UID, which changes when a workspace is recreated or restored. */
-export interface Namesakes {
+export interface WorkspaceNameIndex {
   /** Records that a workspace has this name. Idempotent. */
-  note(workspace: string, object: Named): Promise<void>;
+  note(workspace: string, object: NamespacedName): Promise<void>;
   /** Lists the UIDs of the workspaces that had the name before this one, newest first. */
-  before(workspace: string, object: Named): Promise<string[]>;
+  before(workspace: string, object: NamespacedName): Promise<string[]>;
 }
 
 /** Used in place of a workspace UID for the records of the index. */
 const INDEX = 'names';
 
-export function createNamesakes(transact: Transact): Namesakes {
-  const keyOf = ({ namespace, name }: Named): string =>
+export function createWorkspaceNameIndex(transact: Transact): WorkspaceNameIndex {
+  const keyOf = ({ namespace, name }: NamespacedName): string =>
     `name/${createHash('sha256').update(`${namespace}/${name}`).digest('hex')}`;
   return {
     note: (workspace, object) =>

@@ -3,26 +3,33 @@
  * transition is a compare-and-set and is idempotent.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Backend } from './backend.js';
-import type { Documents, Transact } from './documents.js';
+import type { StoreBackend } from './backend.js';
+import type { WorkspaceDocuments, Transact } from './documents.js';
 import { appendLog, readLog, type LogPart } from './logs.js';
 import { StoreRefused } from './refused.js';
-import type { BeatRow, ControlRow, OperationRow, PinRow, RecordRow, VersionRow } from './rows.js';
-import { operationsOf } from './operation-rows.js';
-import { heldBy, holdsSlot } from './slots.js';
-import { refuseOpenTasks, type Gate } from './tasks.js';
-import { makeNewestFinal, newestOf } from './versions.js';
+import type {
+  HeartbeatRow,
+  ControlRow,
+  OperationRow,
+  PinRow,
+  OperationRecordRow,
+  VersionRow,
+} from './rows.js';
+import { listRunOperations } from './operation-rows.js';
+import { describeSlotHolder, holdsSlot } from './slots.js';
+import { requireTasksPassed, type TaskGate } from './tasks.js';
+import { makeNewestFinal, readLatestFinalVersion } from './versions.js';
 
 /** An operation with its latest heartbeat. */
 export interface OperationState {
   operation: OperationRow;
-  beat?: BeatRow;
+  beat?: HeartbeatRow;
   /** Increases with every change, but not with a heartbeat that reports nothing new. */
   revision: number;
 }
 
 /** The arguments of `begin` (T8.2). */
-export interface Begin {
+export interface BeginArguments {
   nonce: string;
   runner: unknown;
   lineage: string;
@@ -30,19 +37,19 @@ export interface Begin {
   /** For an apply, the digest of its plan. The permit must name this digest. */
   planDigest?: string;
   /** The run tasks that must have passed or been overridden. */
-  gates?: readonly Gate[];
+  gates?: readonly TaskGate[];
 }
 
 /** A runner's heartbeat. */
-export interface Sync {
+export interface OperationHeartbeat {
   runner: { hostId: string };
   step: string;
-  moves: BeatRow['moves'];
+  moves: HeartbeatRow['moves'];
   interrupted?: unknown;
   log: Record<string, LogPart | undefined>;
 }
 
-export interface Operations {
+export interface OperationStore {
   /**
    * Creates an operation if it does not exist.
    *
@@ -55,15 +62,18 @@ export interface Operations {
    *
    * @throws StoreRefused `NoPermit`, `TasksNotPassed`
    */
-  refuseEarly(operation: Pick<OperationRow, 'id' | 'run' | 'kind'>, gates: readonly Gate[]): Promise<void>;
+  checkPreconditions(
+    operation: Pick<OperationRow, 'id' | 'run' | 'kind'>,
+    gates: readonly TaskGate[],
+  ): Promise<void>;
   /** @throws StoreRefused `UnknownOperation` */
   operation(id: string): Promise<OperationState>;
   /** Lists the operations of a run. */
   ofRun(run: string): Promise<OperationRow[]>;
   /** The fence: only one nonce is ever accepted (T8.2). @throws StoreRefused */
-  begin(id: string, begin: Begin): Promise<OperationState>;
+  begin(id: string, begin: BeginArguments): Promise<OperationState>;
   /** Records a heartbeat. @returns the stored length of each log stream, and the orders for the runner */
-  sync(id: string, sync: Sync): Promise<{ log: Record<string, number>; control: ControlRow }>;
+  sync(id: string, sync: OperationHeartbeat): Promise<{ log: Record<string, number>; control: ControlRow }>;
   /** Records the result. @throws StoreRefused `Ended`, `OtherRunner`, `BadRequest` */
   end(id: string, end: { runner: unknown; result: unknown; hasBegun: boolean }): Promise<OperationState>;
   /** Ensures that an operation that has not started never will. @throws StoreRefused `Begun` */
@@ -88,8 +98,8 @@ export interface Operations {
 /** The maximum number of resource moves in a heartbeat record. */
 const MAX_MOVES = 200;
 
-export function createOperations(options: {
-  backend: Pick<Backend, 'workspaceOf'>;
+export function createOperationStore(options: {
+  backend: Pick<StoreBackend, 'workspaceOf'>;
   transact: Transact;
   streams: readonly string[];
   /** The size limit of each log stream. */
@@ -97,22 +107,22 @@ export function createOperations(options: {
   now: () => Date;
   /** Called after an operation has changed. */
   onChange: (id: string) => void;
-}): Operations {
+}): OperationStore {
   const { backend, transact, streams, maxLogBytes, now, onChange } = options;
   const at = (): string => now().toISOString();
 
   async function within<T>(
     id: string,
-    work: (documents: Documents, row: OperationRow) => Promise<T>,
+    work: (documents: WorkspaceDocuments, row: OperationRow) => Promise<T>,
     how?: { soft?: boolean },
   ): Promise<T> {
     const workspace = await backend.workspaceOf(runOf(id));
-    if (workspace === undefined) throw unknown(id);
+    if (workspace === undefined) throw unknownOperation(id);
     return transact(
       workspace,
       async (documents) => {
         const row = await documents.get<OperationRow>(`operation/${id}`);
-        if (row === undefined) throw unknown(id);
+        if (row === undefined) throw unknownOperation(id);
         return work(documents, row);
       },
       how,
@@ -122,14 +132,14 @@ export function createOperations(options: {
   /** Applies a transition to an operation's record. `next` returns the same object if nothing changes. */
   async function change(
     id: string,
-    next: (row: OperationRow, documents: Documents) => Promise<OperationRow> | OperationRow,
+    next: (row: OperationRow, documents: WorkspaceDocuments) => Promise<OperationRow> | OperationRow,
   ): Promise<OperationState> {
     const state = await within(id, async (documents, row) => {
       const after = await next(row, documents);
-      if (after === row) return stateOf(documents, row);
+      if (after === row) return readState(documents, row);
       const changed = { ...after, revision: row.revision + 1 };
       await documents.put(`operation/${id}`, changed);
-      return stateOf(documents, changed);
+      return readState(documents, changed);
     });
     onChange(id);
     return state;
@@ -138,50 +148,50 @@ export function createOperations(options: {
   return {
     async prepare({ id, run, kind, spec, hostId }) {
       const workspace = await backend.workspaceOf(run);
-      if (workspace === undefined) throw unknown(id);
+      if (workspace === undefined) throw unknownOperation(id);
       const state = await transact(workspace, async (documents) => {
         const before = await documents.get<OperationRow>(`operation/${id}`);
-        await refuseOver(documents, run);
+        await checkRunActive(documents, run);
         if (before === undefined) {
           const turn = await turnOf(documents, run, kind);
-          const record: RecordRow = { state: 'prepared', at: at() };
+          const record: OperationRecordRow = { state: 'prepared', at: at() };
           const row: OperationRow = { id, run, kind, spec, record, hostId, control: {}, revision: 1 };
           const made = turn === undefined ? row : { ...row, turn };
           await documents.put(`operation/${id}`, made);
-          return stateOf(documents, made);
+          return readState(documents, made);
         }
         // The operation moves to another host. The first host's heartbeats do not apply to the new one.
         const isMoved = before.record.state === 'prepared' && before.hostId !== hostId;
-        if (!isMoved) return stateOf(documents, before);
+        if (!isMoved) return readState(documents, before);
         const moved = { ...before, hostId, revision: before.revision + 1 };
         await documents.put(`operation/${id}`, moved);
-        return stateOf(documents, moved);
+        return readState(documents, moved);
       });
       onChange(id);
       return state;
     },
-    async refuseEarly({ id, run, kind }, gates) {
+    async checkPreconditions({ id, run, kind }, gates) {
       const workspace = await backend.workspaceOf(run);
-      if (workspace === undefined) throw unknown(id);
+      if (workspace === undefined) throw unknownOperation(id);
       await transact(workspace, async (documents) => {
-        if (kind === 'apply') await permitOf(documents, run);
-        await refuseOpenTasks(documents, gates);
+        if (kind === 'apply') await requirePermit(documents, run);
+        await requireTasksPassed(documents, gates);
       });
     },
-    operation: (id) => within(id, stateOf),
+    operation: (id) => within(id, readState),
     async ofRun(run) {
       const workspace = await backend.workspaceOf(run);
       if (workspace === undefined) return [];
-      return transact(workspace, (documents) => operationsOf(documents, run));
+      return transact(workspace, (documents) => listRunOperations(documents, run));
     },
-    begin: (id, begin) => change(id, (row, documents) => begun(documents, row, begin, at())),
+    begin: (id, begin) => change(id, (row, documents) => transitionToStarted(documents, row, begin, at())),
     async sync(id, sync) {
-      let isNews = false;
+      let hasChanged = false;
       const answer = await within(
         id,
         async (documents, row) => {
-          const before = await documents.get<BeatRow>(`beat/${id}`);
-          refuseOther(row, before, sync.runner);
+          const before = await documents.get<HeartbeatRow>(`beat/${id}`);
+          checkSameRunner(row, before, sync.runner);
           const log = { ...before?.log };
           for (const stream of streams) {
             const stored = log[stream] ?? 0;
@@ -190,17 +200,17 @@ export function createOperations(options: {
               maxBytes: maxLogBytes,
             });
           }
-          const beat = nextBeat(before, sync, { at: at(), log });
-          isNews = beat.revision !== before?.revision;
+          const beat = mergeHeartbeat(before, sync, { at: at(), log });
+          hasChanged = beat.revision !== before?.revision;
           await documents.put(`beat/${id}`, beat);
           return { log, control: row.control };
         },
         { soft: true },
       );
-      if (isNews) onChange(id);
+      if (hasChanged) onChange(id);
       return answer;
     },
-    end: (id, end) => change(id, (row) => ended(row, end, at())),
+    end: (id, end) => change(id, (row) => transitionToEnded(row, end, at())),
     revoke: (id, reason) =>
       change(id, (row) => {
         const { record } = row;
@@ -220,7 +230,12 @@ export function createOperations(options: {
           release === undefined
             ? row.control
             : { interrupt: { by: 'released', reason: release.reason }, ...row.control };
-        const lost: RecordRow = { state: 'lost', at: at(), proof, ...(found !== undefined && { found }) };
+        const lost: OperationRecordRow = {
+          state: 'lost',
+          at: at(),
+          proof,
+          ...(found !== undefined && { found }),
+        };
         const after = found === undefined ? await makeNewestFinal(documents, row) : row;
         return { ...after, control, record: lost };
       }),
@@ -240,14 +255,14 @@ export function createOperations(options: {
   };
 }
 
-const unknown = (id: string): StoreRefused =>
+const unknownOperation = (id: string): StoreRefused =>
   new StoreRefused(
     'UnknownOperation',
     `operation ${id} not found: it has not been prepared, or its run is not pinned`,
   );
 
 /** Rejects work for a run that has ended, because no workflow would supervise it. */
-async function refuseOver(documents: Documents, run: string): Promise<void> {
+async function checkRunActive(documents: WorkspaceDocuments, run: string): Promise<void> {
   if ((await documents.get<PinRow>(`pin/${run}`))?.endedAt !== undefined)
     throw new StoreRefused('Ended', `run ${run} has ended`);
 }
@@ -255,8 +270,8 @@ async function refuseOver(documents: Documents, run: string): Promise<void> {
 /** An operation ID starts with the UID of its run. */
 const runOf = (id: string): string => id.slice(0, 36);
 
-async function stateOf(documents: Documents, operation: OperationRow): Promise<OperationState> {
-  const beat = await documents.get<BeatRow>(`beat/${operation.id}`);
+async function readState(documents: WorkspaceDocuments, operation: OperationRow): Promise<OperationState> {
+  const beat = await documents.get<HeartbeatRow>(`beat/${operation.id}`);
   const revision = operation.revision + (beat?.revision ?? 0);
   return { operation, revision, ...(beat !== undefined && { beat }) };
 }
@@ -266,7 +281,7 @@ async function stateOf(documents: Documents, operation: OperationRow): Promise<O
  * its plan's.
  */
 async function turnOf(
-  documents: Documents,
+  documents: WorkspaceDocuments,
   run: string,
   kind: OperationRow['kind'],
 ): Promise<number | undefined> {
@@ -274,14 +289,14 @@ async function turnOf(
     const { held, turn } = await documents.workspaceRow();
     return held?.kind === 'run' && held.holder === run ? turn : undefined;
   }
-  const plans = (await operationsOf(documents, run)).filter((each) => each.kind === 'plan');
+  const plans = (await listRunOperations(documents, run)).filter((each) => each.kind === 'plan');
   return plans.sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true })).at(-1)?.turn;
 }
 
-async function begun(
-  documents: Documents,
+async function transitionToStarted(
+  documents: WorkspaceDocuments,
   row: OperationRow,
-  begin: Begin,
+  begin: BeginArguments,
   at: string,
 ): Promise<OperationRow> {
   const { id, record, nonce } = row;
@@ -290,9 +305,9 @@ async function begun(
     throw new StoreRefused('OtherNonce', `operation ${id} was started with a different nonce`);
   if (nonce !== undefined) return row;
   if (record.state !== 'prepared') throw new StoreRefused('Ended', `operation ${id} has already ended`);
-  await refuseOver(documents, row.run);
-  if (row.kind === 'apply') await refuseApply(documents, row, begin);
-  else await refuseOpenTasks(documents, begin.gates ?? []);
+  await checkRunActive(documents, row.run);
+  if (row.kind === 'apply') await authorizeApply(documents, row, begin);
+  else await requireTasksPassed(documents, begin.gates ?? []);
   return {
     ...row,
     nonce: begin.nonce,
@@ -301,37 +316,41 @@ async function begun(
   };
 }
 
-async function permitOf(documents: Documents, run: string): Promise<{ planDigest: string }> {
+async function requirePermit(documents: WorkspaceDocuments, run: string): Promise<{ planDigest: string }> {
   const permit = await documents.get<{ planDigest: string }>(`permit/${run}`);
   if (permit === undefined) throw new StoreRefused('NoPermit', `run ${run} has no permit to apply its plan`);
   return permit;
 }
 
 /** Checks all preconditions of an apply, in the transaction that starts it (T8.2). */
-async function refuseApply(documents: Documents, row: OperationRow, begin: Begin): Promise<void> {
+async function authorizeApply(
+  documents: WorkspaceDocuments,
+  row: OperationRow,
+  begin: BeginArguments,
+): Promise<void> {
   const { run } = row;
-  const permit = await permitOf(documents, run);
+  const permit = await requirePermit(documents, run);
   if (begin.planDigest === undefined || permit.planDigest !== begin.planDigest)
     throw new StoreRefused('NoPermit', `the permit of run ${run} is for another plan`);
-  await refuseOpenTasks(documents, begin.gates ?? []);
+  await requireTasksPassed(documents, begin.gates ?? []);
   const workspace = await documents.workspaceRow();
   const { held, locked, turn } = workspace;
   if (locked !== undefined) throw new StoreRefused('Locked', `the workspace is locked: ${locked.reason}`);
   if (held?.kind !== 'run' || held.holder !== run)
     throw new StoreRefused(
       'NotHolder',
-      `run ${run} does not hold the slot${held === undefined ? '' : `: it is held ${heldBy(held)}`}`,
+      `run ${run} does not hold the slot${held === undefined ? '' : `: it is held ${describeSlotHolder(held)}`}`,
     );
   if (!holdsSlot(workspace, row))
     throw new StoreRefused(
       'OtherTurn',
       `the plan belongs to turn ${row.turn ?? 'none'}, but the slot is in turn ${turn}`,
     );
-  refuseStale(await newestOf(documents, workspace), begin);
+  checkStateUnchanged(await readLatestFinalVersion(documents, workspace), begin);
   await documents.putWorkspace({ ...workspace, lastApply: run });
 }
 
-function refuseStale(newest: VersionRow | undefined, { lineage, serial }: Begin): void {
+function checkStateUnchanged(newest: VersionRow | undefined, { lineage, serial }: BeginArguments): void {
   const stored = newest?.facts ?? { lineage: '', serial: 0 };
   if (stored.lineage === lineage && stored.serial === serial) return;
   throw new StoreRefused(
@@ -341,37 +360,41 @@ function refuseStale(newest: VersionRow | undefined, { lineage, serial }: Begin)
 }
 
 /** After `begin`, only the runner that called it is accepted. Before that, the host decides. */
-function refuseOther(row: OperationRow, beat: BeatRow | undefined, runner: Sync['runner']): void {
+function checkSameRunner(
+  row: OperationRow,
+  beat: HeartbeatRow | undefined,
+  runner: OperationHeartbeat['runner'],
+): void {
   const isOther =
     row.runner !== undefined
       ? !isDeepStrictEqual(row.runner, runner)
       : row.hostId !== runner.hostId ||
         // On the same host, the first runner owns the folder.
         (beat !== undefined &&
-          (beat.runner as Sync['runner']).hostId === row.hostId &&
+          (beat.runner as OperationHeartbeat['runner']).hostId === row.hostId &&
           !isDeepStrictEqual(beat.runner, runner));
   if (isOther) throw new StoreRefused('OtherRunner', `another runner owns operation ${row.id}`);
 }
 
-function nextBeat(
-  before: BeatRow | undefined,
-  { runner, step, moves, interrupted = before?.interrupted }: Sync,
-  { at, log }: Pick<BeatRow, 'at' | 'log'>,
-): BeatRow {
+function mergeHeartbeat(
+  before: HeartbeatRow | undefined,
+  { runner, step, moves, interrupted = before?.interrupted }: OperationHeartbeat,
+  { at, log }: Pick<HeartbeatRow, 'at' | 'log'>,
+): HeartbeatRow {
   const known = new Map((before?.moves ?? []).map((move) => [`${move.action} ${move.address}`, move]));
   for (const move of moves) {
     const name = `${move.action} ${move.address}`;
     if (known.has(name) || known.size < MAX_MOVES) known.set(name, move);
   }
-  const said = { step, moves: [...known.values()], ...(interrupted !== undefined && { interrupted }) };
-  const isNews =
+  const reported = { step, moves: [...known.values()], ...(interrupted !== undefined && { interrupted }) };
+  const hasChanged =
     before === undefined ||
     before.step !== step ||
-    !isDeepStrictEqual([before.moves, before.interrupted], [said.moves, interrupted]);
-  return { at, runner, log, ...said, revision: (before?.revision ?? 0) + (isNews ? 1 : 0) };
+    !isDeepStrictEqual([before.moves, before.interrupted], [reported.moves, interrupted]);
+  return { at, runner, log, ...reported, revision: (before?.revision ?? 0) + (hasChanged ? 1 : 0) };
 }
 
-function ended(
+function transitionToEnded(
   row: OperationRow,
   { runner, result, hasBegun }: { runner: unknown; result: unknown; hasBegun: boolean },
   at: string,

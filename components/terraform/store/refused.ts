@@ -2,15 +2,15 @@
 export class StoreRefused extends Error {
   override readonly name = 'StoreRefused';
   /** A stable CamelCase reason from the operation protocol. */
-  readonly reason: RefusalReason;
+  readonly reason: StoreRefusalReason;
 
-  constructor(reason: RefusalReason, message: string) {
+  constructor(reason: StoreRefusalReason, message: string) {
     super(message);
     this.reason = reason;
   }
 }
 
-export type RefusalReason =
+export type StoreRefusalReason =
   | 'BadRequest'
   | 'Begun'
   | 'Ended'

@@ -1,10 +1,10 @@
 /** Removes expired data (T1.6, T5.1, T9.3). */
-import type { Backend } from './backend.js';
-import type { Documents, Transact } from './documents.js';
+import type { StoreBackend } from './backend.js';
+import type { WorkspaceDocuments, Transact } from './documents.js';
 import type { ArtefactRow, OperationRow, PinRow, TaskRow, VersionRow } from './rows.js';
 import { dropArtefact } from './runs.js';
 import { dropTasks } from './tasks.js';
-import { allOf, remove } from './versions.js';
+import { listStateVersions, removeStateVersion } from './versions.js';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const TEMP_MS = DAY_MS;
@@ -14,49 +14,49 @@ const RUN_MS = 7 * DAY_MS;
 const ORPHAN_MS = DAY_MS;
 
 /** Removes expired data from all workspaces. It is safe to repeat, and to interrupt at any point. */
-export async function sweep(
+export async function sweepStore(
   {
     backend,
     transact,
     isWorkspace,
-  }: { backend: Backend; transact: Transact; isWorkspace: (uid: string) => boolean },
+  }: { backend: StoreBackend; transact: Transact; isWorkspace: (uid: string) => boolean },
   now: number,
 ): Promise<void> {
   await backend.sweepDrafts(now - ORPHAN_MS);
   for (const workspace of (await backend.workspaces()).filter(isWorkspace)) {
     // List the blobs first, so that blobs written later are not considered.
     const blobs = await backend.blobs(workspace);
-    const named = await transact(workspace, async (documents) => {
+    const referenced = await transact(workspace, async (documents) => {
       await sweepVersions(documents, now);
       await sweepRuns(documents, now);
-      return namedBlobs(documents);
+      return listReferencedBlobs(documents);
     });
     for (const { name, at } of blobs) {
-      if (at < now - ORPHAN_MS && !named.has(name)) await backend.deleteBlob(workspace, name);
+      if (at < now - ORPHAN_MS && !referenced.has(name)) await backend.deleteBlob(workspace, name);
     }
   }
 }
 
-async function sweepVersions(documents: Documents, now: number): Promise<void> {
+async function sweepVersions(documents: WorkspaceDocuments, now: number): Promise<void> {
   for (const { row } of await documents.list<VersionRow>('aside')) {
     const age = row.kind === 'late' ? LATE_MS : TEMP_MS;
-    if (Date.parse(row.at) < now - age) await remove(documents, row);
+    if (Date.parse(row.at) < now - age) await removeStateVersion(documents, row);
   }
 }
 
-async function sweepRuns(documents: Documents, now: number): Promise<void> {
+async function sweepRuns(documents: WorkspaceDocuments, now: number): Promise<void> {
   const { lastApply } = await documents.workspaceRow();
   for (const { key, row } of await documents.list<PinRow>('pin')) {
     const { run, endedAt, isGone } = row;
     if (isGone === true || endedAt === undefined || run === lastApply) continue;
     if (Date.parse(endedAt) >= now - RUN_MS) continue;
-    await forgetRun(documents, run);
+    await deleteRunData(documents, run);
     // Leave a tombstone so that the run is never pinned again.
     await documents.put(key, { ...row, pin: null, isGone: true });
   }
 }
 
-async function forgetRun(documents: Documents, run: string): Promise<void> {
+async function deleteRunData(documents: WorkspaceDocuments, run: string): Promise<void> {
   for (const key of await documents.keys(`artefact/${run}`)) await dropArtefact(documents, key);
   await dropTasks(documents, run);
   for (const name of ['snapshot', 'permit']) await documents.delete(`${name}/${run}`);
@@ -68,10 +68,10 @@ async function forgetRun(documents: Documents, run: string): Promise<void> {
   }
 }
 
-async function namedBlobs(documents: Documents): Promise<Set<string>> {
+async function listReferencedBlobs(documents: WorkspaceDocuments): Promise<Set<string>> {
   const artefacts = await documents.list<ArtefactRow>('artefact');
   const tasks = await documents.list<TaskRow>('task');
-  const versions = await allOf(documents);
+  const versions = await listStateVersions(documents);
   return new Set([
     ...artefacts.map(({ row }) => row.blob),
     ...versions.map(({ content }) => content.blob),

@@ -3,7 +3,7 @@
  */
 
 /** The holder of a workspace's slot, which is the right to change the workspace (T3.3). */
-export type Holding =
+export type SlotHolding =
   | { kind: 'run'; holder: string; since: string; over?: RecoveryHolding }
   | RecoveryHolding
   /** A user or a user's engine. `holder` is the lock ID, and `info` is the lock body as the engine sent it. */
@@ -29,7 +29,7 @@ export interface WorkspaceRow {
   locked?: { reason: string; since: string };
   /** Increases with every grant and never decreases. */
   turn: number;
-  held?: Holding;
+  held?: SlotHolding;
   /** The number of the latest version of any kind. */
   lastVersion: number;
   /** The number of the latest final version. */
@@ -51,7 +51,7 @@ export interface StateFacts {
 }
 
 /** A reference to stored content. */
-export interface Content {
+export interface StoredContent {
   /** Plain SHA-256. */
   digest: string;
   bytes: number;
@@ -66,7 +66,7 @@ export interface VersionRow {
   n: number;
   /** `temp`: stored during an apply. `late`: stored by an operation after its run had moved on without it. */
   kind: 'final' | 'temp' | 'late';
-  content: Content;
+  content: StoredContent;
   facts: StateFacts;
   /** The number of resource instances in the state. */
   resourceCount: number;
@@ -91,7 +91,7 @@ export interface PinRow {
 }
 
 /** The lifecycle state of an operation (T7.1). */
-export type RecordRow =
+export type OperationRecordRow =
   | { state: 'prepared'; at: string }
   | { state: 'started'; at: string; runner: unknown }
   | { state: 'ended'; at: string; result: unknown }
@@ -109,7 +109,7 @@ export interface OperationRow {
   run: string;
   kind: 'plan' | 'apply';
   spec: unknown;
-  record: RecordRow;
+  record: OperationRecordRow;
   /** The host that the operation is assigned to while it is prepared. */
   hostId: string;
   /** The turn of the run's slot when its plan was prepared. Absent if the run held no slot. */
@@ -124,7 +124,7 @@ export interface OperationRow {
 }
 
 /** The latest heartbeat of an operation. It may be lost in a power failure, because the runner repeats it. */
-export interface BeatRow {
+export interface HeartbeatRow {
   at: string;
   runner: unknown;
   step: string;
@@ -136,7 +136,7 @@ export interface BeatRow {
   revision: number;
 }
 
-export interface ArtefactRow extends Content {
+export interface ArtefactRow extends StoredContent {
   name: string;
   at: string;
 }
@@ -161,7 +161,7 @@ export interface TaskRow {
   status: 'pending' | 'running' | TaskEnd;
   message?: string;
   url?: string;
-  outcomes?: Content;
+  outcomes?: StoredContent;
   endedAt?: string;
   /** Whether the task itself reported the result. */
   isVerdict?: true;

@@ -1,13 +1,13 @@
 /** The stored data of runs: pin, snapshot, permit and artifacts (T2.6, T5.1, T6.2, T6.5). The first write wins. */
-import type { Backend } from './backend.js';
-import type { Contents } from './contents.js';
-import type { Documents, Transact } from './documents.js';
+import type { StoreBackend } from './backend.js';
+import type { ContentStore } from './contents.js';
+import type { WorkspaceDocuments, Transact } from './documents.js';
 import { StoreRefused } from './refused.js';
-import type { ArtefactRow, Content, PinRow } from './rows.js';
-import { endTasks, refuseOpenTasks, type Gate } from './tasks.js';
+import type { ArtefactRow, StoredContent, PinRow } from './rows.js';
+import { cancelOpenTasks, requireTasksPassed, type TaskGate } from './tasks.js';
 
 /** All methods are idempotent. */
-export interface Runs {
+export interface RunStore {
   /**
    * Pins a run, which records its workspace and what it will do. A run is pinned only once.
    *
@@ -24,10 +24,15 @@ export interface Runs {
    * @returns the first value that was stored
    * @throws StoreRefused `TasksNotPassed`
    */
-  putOnce(run: string, name: OnceName, value: unknown, gates?: readonly Gate[]): Promise<unknown>;
-  once(run: string, name: OnceName): Promise<unknown>;
+  putOnce(
+    run: string,
+    name: WriteOnceDocument,
+    value: unknown,
+    gates?: readonly TaskGate[],
+  ): Promise<unknown>;
+  once(run: string, name: WriteOnceDocument): Promise<unknown>;
   /** Stores an artifact. @throws StoreRefused `OtherDigest` if different content is stored under its name */
-  putArtefact(run: string, name: string, content: Content): Promise<ArtefactRow>;
+  putArtefact(run: string, name: string, content: StoredContent): Promise<ArtefactRow>;
   artefacts(run: string): Promise<ArtefactRow[]>;
   /** Removes artifacts that will be created again. */
   discard(run: string, names: readonly string[]): Promise<void>;
@@ -36,18 +41,21 @@ export interface Runs {
 }
 
 /** The write-once documents of a run. */
-export type OnceName = 'snapshot' | 'permit';
+export type WriteOnceDocument = 'snapshot' | 'permit';
 
-export function createRuns(options: {
-  backend: Pick<Backend, 'bindRun' | 'workspaceOf'>;
+export function createRunStore(options: {
+  backend: Pick<StoreBackend, 'bindRun' | 'workspaceOf'>;
   transact: Transact;
-  contents: Contents;
+  contents: ContentStore;
   now: () => Date;
-}): Runs {
+}): RunStore {
   const { backend, transact, contents, now } = options;
 
   /** Runs a transaction in the workspace of a pinned run. */
-  async function within<T>(run: string, work: (documents: Documents, row: PinRow) => Promise<T>): Promise<T> {
+  async function within<T>(
+    run: string,
+    work: (documents: WorkspaceDocuments, row: PinRow) => Promise<T>,
+  ): Promise<T> {
     const workspace = await backend.workspaceOf(run);
     if (workspace === undefined) throw unknownRun(run);
     return transact(workspace, async (documents) => {
@@ -77,7 +85,7 @@ export function createRuns(options: {
       within(run, async (documents) => {
         const before = await documents.get(`${name}/${run}`);
         if (before !== undefined) return before;
-        await refuseOpenTasks(documents, gates);
+        await requireTasksPassed(documents, gates);
         await documents.put(`${name}/${run}`, value);
         return value;
       }),
@@ -107,7 +115,7 @@ export function createRuns(options: {
     finish: (run) =>
       within(run, async (documents, row) => {
         if (row.endedAt !== undefined) return row;
-        await endTasks(documents, run, now());
+        await cancelOpenTasks(documents, run, now());
         const ended: PinRow = { ...row, endedAt: now().toISOString() };
         await documents.put(`pin/${run}`, ended);
         return ended;
@@ -120,7 +128,7 @@ const unknownRun = (run: string): StoreRefused =>
   new StoreRefused('UnknownRun', `run ${run} is not pinned, or its data has expired`);
 
 /** Removes an artifact and its content. */
-export async function dropArtefact(documents: Documents, key: string): Promise<void> {
+export async function dropArtefact(documents: WorkspaceDocuments, key: string): Promise<void> {
   const row = await documents.get<ArtefactRow>(key);
   if (row === undefined) return;
   await documents.delete(key);

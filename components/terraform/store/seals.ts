@@ -4,9 +4,9 @@
  * nonce pair is ever reused.
  */
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto';
-import type { EncryptionKey, KeyRing } from '../../../runtime/encryption/key-ring.js';
+import type { EncryptionKey, Keyring } from '../../../runtime/encryption/key-ring.js';
 import { StoreDamaged } from './backend.js';
-import { blocksOf } from './blocks.js';
+import { splitIntoBlocks } from './blocks.js';
 
 /** The size of the chunks in which a blob is encrypted. */
 export const CHUNK_BYTES = 1024 ** 2;
@@ -26,25 +26,25 @@ const LAST = Buffer.from([1]);
  * Encrypts and decrypts stored content. `location` identifies where the content belongs, and decryption fails for any
  * other location.
  */
-export interface Seals {
-  sealRecord(place: string, content: Uint8Array): Promise<Buffer>;
+export interface StoreCipher {
+  encryptRecord(location: string, content: Uint8Array): Promise<Buffer>;
   /** @throws StoreDamaged */
-  openRecord(place: string, sealed: Uint8Array): Promise<Buffer>;
-  sealBlob(place: string, source: AsyncIterable<Uint8Array>): AsyncIterable<Buffer>;
+  decryptRecord(location: string, encrypted: Uint8Array): Promise<Buffer>;
+  encryptBlob(location: string, source: AsyncIterable<Uint8Array>): AsyncIterable<Buffer>;
   /**
    * Yields only authenticated chunks. Throws StoreDamaged if one fails authentication, at the latest at the end of the
    * stream.
    */
-  openBlob(place: string, sealed: AsyncIterable<Uint8Array>): AsyncIterable<Buffer>;
+  decryptBlob(location: string, encrypted: AsyncIterable<Uint8Array>): AsyncIterable<Buffer>;
   /** Computes a keyed digest, which reveals nothing about the content without the key. */
-  keyedDigest(place: string, digest: string): Promise<string>;
+  keyedDigest(location: string, digest: string): Promise<string>;
   /** Whether `keyed` is the keyed form of `digest`. */
-  isKeyedDigest(keyed: string, place: string, digest: string): Promise<boolean>;
+  isKeyedDigest(keyed: string, location: string, digest: string): Promise<boolean>;
 }
 
-export function createSeals(ring: KeyRing): Seals {
-  async function keyOf(id: string, what: string): Promise<EncryptionKey> {
-    const key = await ring.find(id);
+export function createStoreCipher(keyring: Keyring): StoreCipher {
+  async function findKey(id: string, what: string): Promise<EncryptionKey> {
+    const key = await keyring.find(id);
     if (key === undefined) {
       throw new StoreDamaged(
         `${what} was encrypted with the key "${id}", which is not in the keyring; restore the key`,
@@ -53,62 +53,74 @@ export function createSeals(ring: KeyRing): Seals {
     return key;
   }
 
-  async function* sealBlob(place: string, source: AsyncIterable<Uint8Array>): AsyncIterable<Buffer> {
-    const { id, secret } = await ring.active();
+  async function* encryptBlob(location: string, source: AsyncIterable<Uint8Array>): AsyncIterable<Buffer> {
+    const { id, secret } = await keyring.active();
     const salt = randomBytes(SALT_BYTES);
-    yield headerOf(BLOB, id, salt);
+    yield buildHeader(BLOB, id, salt);
     const key = derive(secret, salt, 'blob');
     let index = 0;
-    for await (const { block, isLast } of blocksOf(source, CHUNK_BYTES)) {
-      yield seal(key, index, bindingOf(place, isLast ? LAST : MORE), block);
+    for await (const { block, isLast } of splitIntoBlocks(source, CHUNK_BYTES)) {
+      yield encryptChunk(key, index, buildAssociatedData(location, isLast ? LAST : MORE), block);
       index += 1;
     }
   }
 
-  async function* openBlob(place: string, sealed: AsyncIterable<Uint8Array>): AsyncIterable<Buffer> {
-    const { header, rest } = await takeHeader(sealed, place);
-    const key = derive((await keyOf(header.keyId, place)).secret, header.salt, 'blob');
+  async function* decryptBlob(location: string, encrypted: AsyncIterable<Uint8Array>): AsyncIterable<Buffer> {
+    const { header, rest } = await takeHeader(encrypted, location);
+    const key = derive((await findKey(header.keyId, location)).secret, header.salt, 'blob');
     let index = 0;
-    for await (const { block, isLast } of blocksOf(rest, CHUNK_BYTES + TAG_BYTES)) {
-      yield open(key, index, bindingOf(place, isLast ? LAST : MORE), block, place);
+    for await (const { block, isLast } of splitIntoBlocks(rest, CHUNK_BYTES + TAG_BYTES)) {
+      yield decryptChunk(key, index, buildAssociatedData(location, isLast ? LAST : MORE), block, location);
       index += 1;
     }
   }
 
   return {
-    async sealRecord(place, content) {
-      const { id, secret } = await ring.active();
+    async encryptRecord(location, content) {
+      const { id, secret } = await keyring.active();
       const salt = randomBytes(SALT_BYTES);
-      const sealed = seal(derive(secret, salt, 'record'), 0, bindingOf(place, LAST), content);
-      return Buffer.concat([headerOf(RECORD, id, salt), sealed]);
+      const encrypted = encryptChunk(
+        derive(secret, salt, 'record'),
+        0,
+        buildAssociatedData(location, LAST),
+        content,
+      );
+      return Buffer.concat([buildHeader(RECORD, id, salt), encrypted]);
     },
-    async openRecord(place, sealed) {
-      const header = readHeader(Buffer.from(sealed), RECORD, place);
-      const key = derive((await keyOf(header.keyId, place)).secret, header.salt, 'record');
-      return open(key, 0, bindingOf(place, LAST), sealed.subarray(header.bytes), place);
+    async decryptRecord(location, encrypted) {
+      const header = readHeader(Buffer.from(encrypted), RECORD, location);
+      const key = derive((await findKey(header.keyId, location)).secret, header.salt, 'record');
+      return decryptChunk(
+        key,
+        0,
+        buildAssociatedData(location, LAST),
+        encrypted.subarray(header.bytes),
+        location,
+      );
     },
-    sealBlob,
-    openBlob,
-    async keyedDigest(place, digest) {
-      const { id, secret } = await ring.active();
-      return `${id}:${mac(secret, place, digest)}`;
+    encryptBlob,
+    decryptBlob,
+    async keyedDigest(location, digest) {
+      const { id, secret } = await keyring.active();
+      return `${id}:${mac(secret, location, digest)}`;
     },
-    async isKeyedDigest(keyed, place, digest) {
+    async isKeyedDigest(keyed, location, digest) {
       const [id = ''] = keyed.split(':');
-      return keyed === `${id}:${mac((await keyOf(id, place)).secret, place, digest)}`;
+      return keyed === `${id}:${mac((await findKey(id, location)).secret, location, digest)}`;
     },
   };
 }
 
-const mac = (secret: Buffer, place: string, digest: string): string =>
+const mac = (secret: Buffer, location: string, digest: string): string =>
   createHmac('sha256', derive(secret, Buffer.alloc(0), 'digest'))
-    .update(`${place}\0${digest}`)
+    .update(`${location}\0${digest}`)
     .digest('hex');
 
 const derive = (secret: Buffer, salt: Uint8Array, purpose: string): Buffer =>
   Buffer.from(hkdfSync('sha256', secret, salt, `drover store: ${purpose}`, 32));
 
-const bindingOf = (place: string, end: Buffer): Buffer => Buffer.concat([Buffer.from(`${place}\0`), end]);
+const buildAssociatedData = (location: string, end: Buffer): Buffer =>
+  Buffer.concat([Buffer.from(`${location}\0`), end]);
 
 /** A chunk's nonce is its index. */
 function nonceOf(index: number): Buffer {
@@ -117,26 +129,32 @@ function nonceOf(index: number): Buffer {
   return nonce;
 }
 
-function seal(key: Buffer, index: number, binding: Buffer, content: Uint8Array): Buffer {
+function encryptChunk(key: Buffer, index: number, binding: Buffer, content: Uint8Array): Buffer {
   const cipher = createCipheriv(ALGORITHM, key, nonceOf(index)).setAAD(binding);
   return Buffer.concat([cipher.update(content), cipher.final(), cipher.getAuthTag()]);
 }
 
-function open(key: Buffer, index: number, binding: Buffer, sealed: Uint8Array, place: string): Buffer {
+function decryptChunk(
+  key: Buffer,
+  index: number,
+  binding: Buffer,
+  encrypted: Uint8Array,
+  location: string,
+): Buffer {
   try {
-    if (sealed.length < TAG_BYTES) throw new Error('the data is truncated');
+    if (encrypted.length < TAG_BYTES) throw new Error('the data is truncated');
     const decipher = createDecipheriv(ALGORITHM, key, nonceOf(index), { authTagLength: TAG_BYTES })
       .setAAD(binding)
-      .setAuthTag(sealed.subarray(-TAG_BYTES));
-    return Buffer.concat([decipher.update(sealed.subarray(0, -TAG_BYTES)), decipher.final()]);
+      .setAuthTag(encrypted.subarray(-TAG_BYTES));
+    return Buffer.concat([decipher.update(encrypted.subarray(0, -TAG_BYTES)), decipher.final()]);
   } catch (error) {
-    throw damaged(place, error);
+    throw damaged(location, error);
   }
 }
 
-const damaged = (place: string, cause?: unknown): StoreDamaged =>
+const damaged = (location: string, cause?: unknown): StoreDamaged =>
   new StoreDamaged(
-    `cannot decrypt ${place} in the store: it was modified, truncated or copied from elsewhere`,
+    `cannot decrypt ${location} in the store: it was modified, truncated or copied from elsewhere`,
     {
       cause,
     },
@@ -149,32 +167,32 @@ interface Header {
   bytes: number;
 }
 
-function headerOf(kind: number, keyId: string, salt: Buffer): Buffer {
+function buildHeader(kind: number, keyId: string, salt: Buffer): Buffer {
   const id = Buffer.from(keyId);
   return Buffer.concat([Buffer.from([kind, id.length]), id, salt]);
 }
 
 const headerBytes = (start: Uint8Array): number => 2 + (start[1] ?? 0) + SALT_BYTES;
 
-function readHeader(start: Buffer, kind: number, place: string): Header {
+function readHeader(start: Buffer, kind: number, location: string): Header {
   const bytes = headerBytes(start);
-  if (start[0] !== kind || start.length < bytes) throw damaged(place);
+  if (start[0] !== kind || start.length < bytes) throw damaged(location);
   const salted = bytes - SALT_BYTES;
   return { keyId: start.subarray(2, salted).toString(), salt: start.subarray(salted, bytes), bytes };
 }
 
 async function takeHeader(
-  sealed: AsyncIterable<Uint8Array>,
-  place: string,
+  encrypted: AsyncIterable<Uint8Array>,
+  location: string,
 ): Promise<{ header: Header; rest: AsyncIterable<Uint8Array> }> {
-  const chunks = sealed[Symbol.asyncIterator]();
+  const chunks = encrypted[Symbol.asyncIterator]();
   let start = Buffer.alloc(0);
   while (start.length < 2 || start.length < headerBytes(start)) {
     const next = await chunks.next();
-    if (next.done === true) throw damaged(place);
+    if (next.done === true) throw damaged(location);
     start = Buffer.concat([start, next.value]);
   }
-  const header = readHeader(start, BLOB, place);
+  const header = readHeader(start, BLOB, location);
   const rest = async function* (): AsyncIterable<Uint8Array> {
     try {
       yield start.subarray(header.bytes);

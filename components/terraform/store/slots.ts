@@ -1,8 +1,8 @@
 /** A workspace's slot, which is the exclusive right to change the workspace (T3.2 to T3.4, T8.8, T9.2). */
-import type { Documents, Transact } from './documents.js';
+import type { WorkspaceDocuments, Transact } from './documents.js';
 import { StoreRefused } from './refused.js';
-import { operationsOf } from './operation-rows.js';
-import type { Holding, OperationRow, PinRow, RecoveryHolding, WorkspaceRow } from './rows.js';
+import { listRunOperations } from './operation-rows.js';
+import type { SlotHolding, OperationRow, PinRow, RecoveryHolding, WorkspaceRow } from './rows.js';
 
 /** What happens to a slot that a run releases. */
 export type SlotEnd =
@@ -14,10 +14,13 @@ export type SlotEnd =
   | { kind: 'kept'; message: string };
 
 /** Decides a {@link SlotEnd} from the run's recorded operations. */
-export type JudgeSlot = (operations: readonly OperationRow[], over: RecoveryHolding | undefined) => SlotEnd;
+export type DecideSlotEnd = (
+  operations: readonly OperationRow[],
+  over: RecoveryHolding | undefined,
+) => SlotEnd;
 
 /** All methods are idempotent. */
-export interface Slots {
+export interface SlotStore {
   slot(workspace: string): Promise<WorkspaceRow>;
   /** Records the Workspace's namespace and name if they are not known yet. Creates the record if needed. */
   locate(workspace: string, object: { namespace: string; name: string }): Promise<WorkspaceRow>;
@@ -42,14 +45,17 @@ export interface Slots {
    * @param release.decide decides the next holder, in the same transaction
    * @throws StoreRefused `OtherTurn`, `Begun` if the run must keep the slot
    */
-  release(workspace: string, release: { run: string; turn: number; judge: JudgeSlot }): Promise<WorkspaceRow>;
+  release(
+    workspace: string,
+    release: { run: string; turn: number; decide: DecideSlotEnd },
+  ): Promise<WorkspaceRow>;
   /**
    * Frees the slot from its holder in this turn, at a user's request. If a run holds it, `decide` picks the next
    * holder. If a recovery holds it, the recovery ends.
    *
    * @throws StoreRefused `OtherTurn`, `Begun` if the run must keep the slot
    */
-  free(workspace: string, free: { turn: number; judge: JudgeSlot }): Promise<WorkspaceRow>;
+  free(workspace: string, free: { turn: number; decide: DecideSlotEnd }): Promise<WorkspaceRow>;
   /**
    * Takes the slot for a user's engine.
    *
@@ -58,7 +64,7 @@ export interface Slots {
    */
   lock(
     workspace: string,
-    lock: { id: string; info: string; user: string; mayMend: boolean },
+    lock: { id: string; info: string; user: string; mayRepair: boolean },
   ): Promise<{ kind: 'locked' } | { kind: 'held'; row: WorkspaceRow }>;
   /**
    * Releases a user's lock.
@@ -69,12 +75,12 @@ export interface Slots {
   unlock(workspace: string, id: string | undefined): Promise<void>;
 }
 
-export function createSlots(transact: Transact, now: () => Date): Slots {
+export function createSlotStore(transact: Transact, now: () => Date): SlotStore {
   const since = (): string => now().toISOString();
   /** Updates the workspace's record in one transaction. */
   const change = (
     workspace: string,
-    next: (row: WorkspaceRow, documents: Documents) => WorkspaceRow | Promise<WorkspaceRow>,
+    next: (row: WorkspaceRow, documents: WorkspaceDocuments) => WorkspaceRow | Promise<WorkspaceRow>,
   ): Promise<WorkspaceRow> =>
     transact(workspace, async (documents) => {
       const row = await documents.workspaceRow();
@@ -108,31 +114,31 @@ export function createSlots(transact: Transact, now: () => Date): Slots {
         const over = held?.kind === 'recovery' ? { over: held } : {};
         return { ...row, turn: turn + 1, held: { kind: 'run', holder: run, since: since(), ...over } };
       }),
-    release: (workspace, { run, turn, judge }) =>
+    release: (workspace, { run, turn, decide }) =>
       change(workspace, (row, documents) => {
         const { held } = row;
         if (held?.kind !== 'run' || held.holder !== run) return row;
         if (row.turn !== turn) throw otherTurn(row, turn);
-        return givenBack(documents, row, judge, since());
+        return releaseRunSlot(documents, row, decide, since());
       }),
-    free: (workspace, { turn, judge }) =>
+    free: (workspace, { turn, decide }) =>
       change(workspace, (row, documents) => {
         if (row.turn !== turn) throw otherTurn(row, turn);
-        if (row.held?.kind === 'run') return givenBack(documents, row, judge, since());
+        if (row.held?.kind === 'run') return releaseRunSlot(documents, row, decide, since());
         const { held: _, ...rest } = row;
         return rest;
       }),
-    async lock(workspace, { id, info, user, mayMend }) {
+    async lock(workspace, { id, info, user, mayRepair }) {
       let isHeld = false;
       const row = await change(workspace, (before) => {
         const { held } = before;
         isHeld = false;
         if (held?.kind === 'user' && held.holder === id && held.user === user) return before;
         isHeld =
-          before.locked !== undefined || (held !== undefined && !(held.kind === 'recovery' && mayMend));
+          before.locked !== undefined || (held !== undefined && !(held.kind === 'recovery' && mayRepair));
         if (isHeld) return before;
         const over: { over?: RecoveryHolding } = held?.kind === 'recovery' ? { over: held } : {};
-        const taken: Holding = { kind: 'user', holder: id, since: since(), user, info, ...over };
+        const taken: SlotHolding = { kind: 'user', holder: id, since: since(), user, info, ...over };
         return { ...before, turn: before.turn + 1, held: taken };
       });
       return isHeld ? { kind: 'held', row } : { kind: 'locked' };
@@ -150,15 +156,15 @@ export function createSlots(transact: Transact, now: () => Date): Slots {
 }
 
 /** Returns the workspace's record after a run releases the slot. @throws StoreRefused `Begun` */
-async function givenBack(
-  documents: Documents,
+async function releaseRunSlot(
+  documents: WorkspaceDocuments,
   { held, ...rest }: WorkspaceRow,
-  judge: JudgeSlot,
+  decide: DecideSlotEnd,
   since: string,
 ): Promise<WorkspaceRow> {
   if (held?.kind !== 'run') return { ...rest, ...(held !== undefined && { held }) };
   const run = held.holder;
-  const end = judge(await operationsOf(documents, run), held.over);
+  const end = decide(await listRunOperations(documents, run), held.over);
   switch (end.kind) {
     case 'free':
       return rest;
@@ -171,15 +177,15 @@ async function givenBack(
   }
 }
 
-const otherTurn = ({ turn }: WorkspaceRow, asked: number): StoreRefused =>
-  new StoreRefused('OtherTurn', `the slot is in turn ${turn}, not ${asked}; read it again`);
+const otherTurn = ({ turn }: WorkspaceRow, expected: number): StoreRefused =>
+  new StoreRefused('OtherTurn', `the slot is in turn ${turn}, not ${expected}; read it again`);
 
-function notFree(held: Holding): StoreRefused {
-  return new StoreRefused('NotHolder', `the slot is held ${heldBy(held)}`);
+function notFree(held: SlotHolding): StoreRefused {
+  return new StoreRefused('NotHolder', `the slot is held ${describeSlotHolder(held)}`);
 }
 
 /** Describes a slot's holder, completing the phrase "held …". */
-export function heldBy(held: Holding): string {
+export function describeSlotHolder(held: SlotHolding): string {
   switch (held.kind) {
     case 'run':
       return `by run ${held.holder} since ${held.since}`;

@@ -2,11 +2,11 @@
  * The results of run tasks (T10.3 to T10.6). A task's record is created before the task is called, and becomes final
  * once. Timeouts are applied lazily on the next read, and are dated to the moment the deadline passed.
  */
-import type { Backend } from './backend.js';
-import type { Contents } from './contents.js';
-import type { Documents, Transact } from './documents.js';
+import type { StoreBackend } from './backend.js';
+import type { ContentStore } from './contents.js';
+import type { WorkspaceDocuments, Transact } from './documents.js';
 import { StoreRefused } from './refused.js';
-import type { Content, TaskEnd, TaskRow } from './rows.js';
+import type { StoredContent, TaskEnd, TaskRow } from './rows.js';
 
 export interface TaskKey {
   run: string;
@@ -14,27 +14,27 @@ export interface TaskKey {
 }
 
 /** A task that must pass before the run proceeds. */
-export interface Gate extends TaskKey {
+export interface TaskGate extends TaskKey {
   stage: string;
   task: string;
 }
 
 /** A task that is about to be called. */
-export interface NewTask extends Gate {
+export interface NewTask extends TaskGate {
   timeoutMs: number;
   maxRunMs: number;
 }
 
 /** The result that a task reports. */
-export interface Callback {
+export interface TaskCallback {
   status: 'running' | 'passed' | 'failed';
   message?: string;
   url?: string;
-  outcomes?: Content;
+  outcomes?: StoredContent;
 }
 
 /** All methods are idempotent, and throw StoreRefused `UnknownRun` for an unknown run. */
-export interface Tasks {
+export interface TaskStore {
   task(key: TaskKey): Promise<TaskRow | undefined>;
   /** Lists the tasks of a run. */
   ofRun(run: string): Promise<TaskRow[]>;
@@ -44,7 +44,7 @@ export interface Tasks {
    *
    * @returns `maySend`: whether the request may be sent
    */
-  call(task: NewTask): Promise<{ row: TaskRow; mayLeave: boolean }>;
+  call(task: NewTask): Promise<{ row: TaskRow; maySend: boolean }>;
   /**
    * Records that the request was acknowledged, which counts as a heartbeat. Does nothing if the task has already called
    * back.
@@ -56,7 +56,7 @@ export interface Tasks {
    */
   notReached(key: TaskKey, how: { kind: 'again' | 'error'; message: string }): Promise<TaskRow>;
   /** Records a task's callback. @throws StoreRefused `NotStored`, `OtherResult`, `StageOver` */
-  callback(key: TaskKey, said: Callback): Promise<TaskRow>;
+  callback(key: TaskKey, reported: TaskCallback): Promise<TaskRow>;
   /** Cancels the tasks that have no result yet, including those that were not called. */
   cancel(run: string, tasks: readonly NewTask[], message: string): Promise<TaskRow[]>;
   /**
@@ -72,25 +72,25 @@ const SEND_MS = 2 * 60_000;
 /** The sender may crash, so a task that acknowledges no request still times out, but no sooner than this. */
 const MIN_SILENCE_MS = SEND_MS + 30_000;
 
-export function createTasks(options: {
-  backend: Pick<Backend, 'workspaceOf'>;
+export function createTaskStore(options: {
+  backend: Pick<StoreBackend, 'workspaceOf'>;
   transact: Transact;
-  contents: Contents;
+  contents: ContentStore;
   now: () => Date;
   /** Called after the tasks of a run may have changed. */
   onChange: (run: string) => void;
-}): Tasks {
+}): TaskStore {
   const { backend, transact, contents, now, onChange } = options;
   const at = (): string => now().toISOString();
 
-  async function within<T>(run: string, work: (documents: Documents) => Promise<T>): Promise<T> {
+  async function within<T>(run: string, work: (documents: WorkspaceDocuments) => Promise<T>): Promise<T> {
     const workspace = await backend.workspaceOf(run);
     if (workspace === undefined) throw new StoreRefused('UnknownRun', `run ${run} is not pinned`);
     return transact(workspace, work);
   }
 
   /** Like `within`, and notifies listeners afterward. */
-  async function writing<T>(run: string, work: (documents: Documents) => Promise<T>): Promise<T> {
+  async function writing<T>(run: string, work: (documents: WorkspaceDocuments) => Promise<T>): Promise<T> {
     const done = await within(run, work);
     onChange(run);
     return done;
@@ -112,9 +112,9 @@ export function createTasks(options: {
     call: (task) =>
       writing(task.run, async (documents) => {
         const before = (await currentRow(documents, task, now())) ?? newRow(task, at());
-        const next = called(before, now());
+        const next = countSend(before, now());
         await documents.put(keyOf(task), next);
-        return { row: next, mayLeave: next.sends > before.sends };
+        return { row: next, maySend: next.sends > before.sends };
       }),
     acknowledge: (key) =>
       change(key, (row) => (row.status === 'pending' ? { ...row, status: 'running', heardAt: at() } : row)),
@@ -125,12 +125,12 @@ export function createTasks(options: {
         const failed = { ...row, message };
         return mayCallAgain(failed, now()) ? failed : unreachable(failed, at());
       }),
-    async callback(key, said) {
+    async callback(key, reported) {
       try {
         return await writing(key.run, async (documents) => {
           const row = await currentRow(documents, key, now());
           if (row === undefined) throw new StoreRefused('NotStored', `task result ${key.id} not found`);
-          const after = answered(row, said, at());
+          const after = applyCallback(row, reported, at());
           if (after === row) return row;
           // A `running` callback may carry outcomes too. The latest ones win.
           if (row.outcomes !== undefined) documents.drop(row.outcomes.blob);
@@ -138,7 +138,7 @@ export function createTasks(options: {
           return after;
         });
       } finally {
-        await discardUnnamed(key, said.outcomes);
+        await discardUnreferenced(key, reported.outcomes);
       }
     },
     cancel: (run, tasks, message) =>
@@ -165,7 +165,7 @@ export function createTasks(options: {
   };
 
   /** Discards outcomes that no record refers to, because their callback was rejected or was a duplicate. */
-  async function discardUnnamed(key: TaskKey, outcomes: Content | undefined): Promise<void> {
+  async function discardUnreferenced(key: TaskKey, outcomes: StoredContent | undefined): Promise<void> {
     if (outcomes === undefined) return;
     const workspace = await backend.workspaceOf(key.run);
     if (workspace === undefined) return;
@@ -192,20 +192,24 @@ const newRow = ({ id, run, stage, task, timeoutMs, maxRunMs }: NewTask, at: stri
   status: 'pending',
 });
 
-async function currentRow(documents: Documents, key: TaskKey, now: Date): Promise<TaskRow | undefined> {
+async function currentRow(
+  documents: WorkspaceDocuments,
+  key: TaskKey,
+  now: Date,
+): Promise<TaskRow | undefined> {
   const row = await documents.get<TaskRow>(keyOf(key));
-  return row === undefined ? undefined : keepTime(documents, row, now);
+  return row === undefined ? undefined : applyTimeout(documents, row, now);
 }
 
-async function currentRows(documents: Documents, run: string, now: Date): Promise<TaskRow[]> {
+async function currentRows(documents: WorkspaceDocuments, run: string, now: Date): Promise<TaskRow[]> {
   const rows: TaskRow[] = [];
   for (const { row } of await documents.list<TaskRow>(`task/${run}`))
-    rows.push(await keepTime(documents, row, now));
+    rows.push(await applyTimeout(documents, row, now));
   return rows;
 }
 
 /** Ends the task and stores its record if it has timed out. */
-async function keepTime(documents: Documents, row: TaskRow, now: Date): Promise<TaskRow> {
+async function applyTimeout(documents: WorkspaceDocuments, row: TaskRow, now: Date): Promise<TaskRow> {
   const after = timedOut(row, now.getTime());
   if (after !== row) await documents.put(keyOf(row), after);
   return after;
@@ -214,19 +218,19 @@ async function keepTime(documents: Documents, row: TaskRow, now: Date): Promise<
 function timedOut(row: TaskRow, now: number): TaskRow {
   if (isFinal(row)) return row;
   const { at, heardAt, timeoutMs, maxRunMs, status, message } = row;
-  const whole = Date.parse(at) + maxRunMs;
-  const silent =
+  const runDeadline = Date.parse(at) + maxRunMs;
+  const silenceDeadline =
     status === 'pending'
       ? Date.parse(at) + Math.max(timeoutMs, MIN_SILENCE_MS)
       : Date.parse(heardAt ?? at) + timeoutMs;
-  const over = Math.min(whole, silent);
-  if (now < over) return row;
-  const said = message === undefined ? '' : `; last: ${message}`;
+  const deadline = Math.min(runDeadline, silenceDeadline);
+  if (now < deadline) return row;
+  const lastMessage = message === undefined ? '' : `; last: ${message}`;
   const why =
-    whole <= silent
+    runDeadline <= silenceDeadline
       ? `${row.task} did not report a result within ${seconds(maxRunMs)}`
-      : `${row.task} sent no heartbeat for ${seconds(over - Date.parse(heardAt ?? at))}, since ${heardAt ?? at}`;
-  return ended(row, 'timeout', `${why}${said}`, new Date(over).toISOString());
+      : `${row.task} sent no heartbeat for ${seconds(deadline - Date.parse(heardAt ?? at))}, since ${heardAt ?? at}`;
+  return ended(row, 'timeout', `${why}${lastMessage}`, new Date(deadline).toISOString());
 }
 
 const seconds = (ms: number): string => `${Math.round(ms / 1000)} s`;
@@ -236,7 +240,7 @@ function mayCallAgain({ at, sends }: TaskRow, now: Date): boolean {
 }
 
 /** Counts one more request, or marks the task unreachable if no more are allowed. */
-function called(row: TaskRow, now: Date): TaskRow {
+function countSend(row: TaskRow, now: Date): TaskRow {
   if (row.status !== 'pending') return row;
   return mayCallAgain(row, now) ? { ...row, sends: row.sends + 1 } : unreachable(row, now.toISOString());
 }
@@ -257,9 +261,9 @@ const ended = (row: TaskRow, status: TaskEnd, message: string, endedAt: string):
 });
 
 /** Applies a callback. Returns the same record if the callback repeats the final result. */
-function answered(row: TaskRow, said: Callback, at: string): TaskRow {
+function applyCallback(row: TaskRow, reported: TaskCallback, at: string): TaskRow {
   if (row.isVerdict === true) {
-    if (isSame(row, said)) return row;
+    if (isSame(row, reported)) return row;
     throw new StoreRefused(
       'OtherResult',
       `task result ${row.id} is already ${row.status} and cannot be changed`,
@@ -268,18 +272,21 @@ function answered(row: TaskRow, said: Callback, at: string): TaskRow {
   if (isFinal(row))
     throw new StoreRefused('StageOver', `task result ${row.id} has ended: ${row.message ?? row.status}`);
   const { message: _before, url: _url, outcomes: _outcomes, ...kept } = row;
-  const heard: TaskRow = { ...kept, ...said, heardAt: at };
-  return said.status === 'running' ? heard : { ...heard, endedAt: at, isVerdict: true };
+  const updated: TaskRow = { ...kept, ...reported, heardAt: at };
+  return reported.status === 'running' ? updated : { ...updated, endedAt: at, isVerdict: true };
 }
 
-const isSame = (row: TaskRow, said: Callback): boolean =>
-  row.status === said.status &&
-  row.message === said.message &&
-  row.url === said.url &&
-  row.outcomes?.digest === said.outcomes?.digest;
+const isSame = (row: TaskRow, reported: TaskCallback): boolean =>
+  row.status === reported.status &&
+  row.message === reported.message &&
+  row.url === reported.url &&
+  row.outcomes?.digest === reported.outcomes?.digest;
 
 /** Requires each of these tasks to have passed or been overridden. @throws StoreRefused `TasksNotPassed` */
-export async function refuseOpenTasks(documents: Documents, gates: readonly Gate[]): Promise<void> {
+export async function requireTasksPassed(
+  documents: WorkspaceDocuments,
+  gates: readonly TaskGate[],
+): Promise<void> {
   for (const { task, stage, ...key } of gates) {
     const row = await documents.get<TaskRow>(keyOf(key));
     if (row?.status === 'passed' || row?.override !== undefined) continue;
@@ -291,14 +298,14 @@ export async function refuseOpenTasks(documents: Documents, gates: readonly Gate
 }
 
 /** Cancels the unfinished tasks of a run that has ended. */
-export async function endTasks(documents: Documents, run: string, now: Date): Promise<void> {
+export async function cancelOpenTasks(documents: WorkspaceDocuments, run: string, now: Date): Promise<void> {
   for (const row of await currentRows(documents, run, now))
     if (!isFinal(row))
       await documents.put(keyOf(row), ended(row, 'cancelled', 'the run has ended', now.toISOString()));
 }
 
 /** Removes the tasks of a run and their outcomes. */
-export async function dropTasks(documents: Documents, run: string): Promise<void> {
+export async function dropTasks(documents: WorkspaceDocuments, run: string): Promise<void> {
   for (const { key, row } of await documents.list<TaskRow>(`task/${run}`)) {
     await documents.delete(key);
     if (row.outcomes !== undefined) documents.drop(row.outcomes.blob);

@@ -1,8 +1,8 @@
 /** The versions of a state (T8.4, T8.6, T9.2, T9.3). */
-import type { Contents } from './contents.js';
-import type { Documents, Transact } from './documents.js';
+import type { ContentStore } from './contents.js';
+import type { WorkspaceDocuments, Transact } from './documents.js';
 import { StoreRefused } from './refused.js';
-import type { Content, OperationRow, StateFacts, VersionRow, WorkspaceRow } from './rows.js';
+import type { StoredContent, OperationRow, StateFacts, VersionRow, WorkspaceRow } from './rows.js';
 import { holdsSlot } from './slots.js';
 
 /** The number of final versions kept for each workspace. */
@@ -12,12 +12,12 @@ const MAX_TEMP = 3;
 
 /** A state that has been validated and stored, but that no record refers to yet. */
 export interface NewState {
-  content: Content;
+  content: StoredContent;
   facts: StateFacts;
   resourceCount: number;
 }
 
-export interface Versions {
+export interface VersionStore {
   /** Returns the latest final version. */
   newest(workspace: string): Promise<VersionRow | undefined>;
   /** Lists all versions, oldest first. */
@@ -38,19 +38,23 @@ export interface Versions {
    *
    * @throws StoreRefused `NotHolder`, `StateRefused`
    */
-  addByPerson(
+  addByUser(
     workspace: string,
     by: { lock: string; user: string; rollbackOf?: number },
     state: NewState,
   ): Promise<VersionRow>;
 }
 
-export function createVersions(transact: Transact, contents: Contents, now: () => Date): Versions {
+export function createVersionStore(
+  transact: Transact,
+  contents: ContentStore,
+  now: () => Date,
+): VersionStore {
   /** Runs a transaction, and discards the state's content if no record ends up referring to it. */
   const orDiscard = async (
     workspace: string,
     state: NewState,
-    work: (documents: Documents) => Promise<VersionRow>,
+    work: (documents: WorkspaceDocuments) => Promise<VersionRow>,
   ): Promise<VersionRow> => {
     try {
       const row = await transact(workspace, work);
@@ -64,17 +68,19 @@ export function createVersions(transact: Transact, contents: Contents, now: () =
   };
 
   return {
-    newest: (workspace) => transact(workspace, async (documents) => newestOf(documents)),
-    list: (workspace) => transact(workspace, allOf),
+    newest: (workspace) => transact(workspace, async (documents) => readLatestFinalVersion(documents)),
+    list: (workspace) => transact(workspace, listStateVersions),
     version: (workspace, n) =>
-      transact(workspace, async (documents) => (await allOf(documents)).find((version) => version.n === n)),
+      transact(workspace, async (documents) =>
+        (await listStateVersions(documents)).find((version) => version.n === n),
+      ),
     read: (workspace, { content }) => contents.read(workspace, content),
     addTemp: (workspace, operation, state) =>
       orDiscard(workspace, state, (documents) => addTemp(documents, operation, state, now)),
     makeFinal: (workspace, operation, digest) =>
       transact(workspace, (documents) => makeFinal(documents, operation, digest)),
-    addByPerson: (workspace, by, state) =>
-      orDiscard(workspace, state, (documents) => addByPerson(documents, by, state, now)),
+    addByUser: (workspace, by, state) =>
+      orDiscard(workspace, state, (documents) => addByUser(documents, by, state, now)),
   };
 }
 
@@ -86,7 +92,7 @@ function keyOf({ n, kind, by }: Pick<VersionRow, 'n' | 'kind' | 'by'>): string {
 }
 
 /** Lists all versions of a workspace, oldest first. */
-export async function allOf(documents: Documents): Promise<VersionRow[]> {
+export async function listStateVersions(documents: WorkspaceDocuments): Promise<VersionRow[]> {
   const rows = [
     ...(await documents.list<VersionRow>('version')),
     ...(await documents.list<VersionRow>('aside')),
@@ -94,25 +100,28 @@ export async function allOf(documents: Documents): Promise<VersionRow[]> {
   return rows.sort((a, b) => a.n - b.n);
 }
 
-export async function newestOf(documents: Documents, row?: WorkspaceRow): Promise<VersionRow | undefined> {
+export async function readLatestFinalVersion(
+  documents: WorkspaceDocuments,
+  row?: WorkspaceRow,
+): Promise<VersionRow | undefined> {
   const { final } = row ?? (await documents.workspaceRow());
   if (final === undefined) return undefined;
   return documents.get<VersionRow>(`version/${String(final).padStart(10, '0')}`);
 }
 
 async function addTemp(
-  documents: Documents,
+  documents: WorkspaceDocuments,
   id: string,
   state: NewState,
   now: () => Date,
 ): Promise<VersionRow> {
-  const operation = await applyOf(documents, id);
+  const operation = await readStartedApply(documents, id);
   const row = await documents.workspaceRow();
   const own = (await documents.list<VersionRow>(`aside/${id}`)).map(({ row: each }) => each);
   const same = own.find(({ content }) => content.digest === state.content.digest);
   if (same !== undefined) return same;
   const isLate = !holdsSlot(row, operation);
-  if (!isLate) refuse(state.facts, (await newestOf(documents, row))?.facts);
+  if (!isLate) checkNoConflict(state.facts, (await readLatestFinalVersion(documents, row))?.facts);
   const version = await add(documents, row, {
     ...state,
     kind: isLate ? 'late' : 'temp',
@@ -120,14 +129,14 @@ async function addTemp(
     at: now().toISOString(),
   });
   for (const old of own.filter(({ kind }) => kind === version.kind).slice(0, -(MAX_TEMP - 1)))
-    await remove(documents, old);
+    await removeStateVersion(documents, old);
   return version;
 }
 
-async function makeFinal(documents: Documents, id: string, digest: string): Promise<VersionRow> {
-  const operation = await applyOf(documents, id);
+async function makeFinal(documents: WorkspaceDocuments, id: string, digest: string): Promise<VersionRow> {
+  const operation = await readStartedApply(documents, id);
   const row = await documents.workspaceRow();
-  const newest = await newestOf(documents, row);
+  const newest = await readLatestFinalVersion(documents, row);
   // This is either a retry or an apply that did not change the state.
   if (newest?.content.digest === digest) return newest;
   if (operation.final?.content.digest === digest) return operation.final;
@@ -141,8 +150,8 @@ async function makeFinal(documents: Documents, id: string, digest: string): Prom
     await documents.put(found.key, late);
     return late;
   }
-  refuse(found.row.facts, newest?.facts);
-  const final = await finalized(documents, row, found);
+  checkNoConflict(found.row.facts, newest?.facts);
+  const final = await finalizeVersion(documents, row, found);
   await documents.put(`operation/${id}`, { ...operation, final });
   return final;
 }
@@ -153,22 +162,27 @@ async function makeFinal(documents: Documents, id: string, digest: string): Prom
  *
  * @returns the operation, with its final version if there is one
  */
-export async function makeNewestFinal(documents: Documents, operation: OperationRow): Promise<OperationRow> {
+export async function makeNewestFinal(
+  documents: WorkspaceDocuments,
+  operation: OperationRow,
+): Promise<OperationRow> {
   const row = await documents.workspaceRow();
   if (operation.kind !== 'apply' || operation.final !== undefined || !holdsSlot(row, operation))
     return operation;
-  const stored = await newestOf(documents, row);
+  const stored = await readLatestFinalVersion(documents, row);
   const found = (await documents.list<VersionRow>(`aside/${operation.id}`))
-    .filter(({ row: { kind, facts } }) => kind === 'temp' && refusalOf(facts, stored?.facts) === undefined)
+    .filter(
+      ({ row: { kind, facts } }) => kind === 'temp' && describeConflict(facts, stored?.facts) === undefined,
+    )
     .sort((a, b) => a.row.facts.serial - b.row.facts.serial || a.row.n - b.row.n)
     .at(-1);
   if (found === undefined) return operation;
-  return { ...operation, final: await finalized(documents, row, found) };
+  return { ...operation, final: await finalizeVersion(documents, row, found) };
 }
 
 /** Makes a version the latest final one. */
-async function finalized(
-  documents: Documents,
+async function finalizeVersion(
+  documents: WorkspaceDocuments,
   workspace: WorkspaceRow,
   { key, row }: { key: string; row: VersionRow },
 ): Promise<VersionRow> {
@@ -180,8 +194,8 @@ async function finalized(
   return final;
 }
 
-async function addByPerson(
-  documents: Documents,
+async function addByUser(
+  documents: WorkspaceDocuments,
   { lock, user, rollbackOf }: { lock: string; user: string; rollbackOf?: number },
   state: NewState,
   now: () => Date,
@@ -191,9 +205,9 @@ async function addByPerson(
     throw new StoreRefused('NotHolder', `lock ${lock} does not hold the slot of the workspace`);
   // The lock ID alone proves nothing, because anyone who requests a held lock receives its ID.
   if (row.held.user !== user) throw new StoreRefused('NotHolder', `lock ${lock} belongs to ${row.held.user}`);
-  const newest = await newestOf(documents, row);
+  const newest = await readLatestFinalVersion(documents, row);
   if (newest?.content.digest === state.content.digest) return newest;
-  refuse(state.facts, newest?.facts);
+  checkNoConflict(state.facts, newest?.facts);
   if (newest !== undefined && newest.facts.serial === state.facts.serial)
     throw new StoreRefused(
       'StateRefused',
@@ -211,7 +225,7 @@ async function addByPerson(
 }
 
 /** Reads an operation and checks that it may store states. */
-async function applyOf(documents: Documents, id: string): Promise<OperationRow> {
+async function readStartedApply(documents: WorkspaceDocuments, id: string): Promise<OperationRow> {
   const operation = await documents.get<OperationRow>(`operation/${id}`);
   if (operation === undefined) throw new StoreRefused('UnknownOperation', `operation ${id} not found`);
   if (operation.kind !== 'apply')
@@ -224,7 +238,7 @@ async function applyOf(documents: Documents, id: string): Promise<OperationRow> 
 }
 
 async function add(
-  documents: Documents,
+  documents: WorkspaceDocuments,
   row: WorkspaceRow,
   version: Omit<VersionRow, 'n' | 'turn'>,
 ): Promise<VersionRow> {
@@ -241,21 +255,21 @@ async function add(
 }
 
 /** Removes a version and its content. */
-export async function remove(documents: Documents, version: VersionRow): Promise<void> {
+export async function removeStateVersion(documents: WorkspaceDocuments, version: VersionRow): Promise<void> {
   await documents.delete(keyOf(version));
   documents.drop(version.content.blob);
 }
 
-async function trim(documents: Documents): Promise<void> {
+async function trim(documents: WorkspaceDocuments): Promise<void> {
   const keys = await documents.keys('version');
   for (const key of keys.slice(0, -MAX_FINAL)) {
     const old = await documents.get<VersionRow>(key);
-    if (old !== undefined) await remove(documents, old);
+    if (old !== undefined) await removeStateVersion(documents, old);
   }
 }
 
 /** Returns the reason why a state cannot follow the stored one, if any. */
-function refusalOf(facts: StateFacts, stored: StateFacts | undefined): string | undefined {
+function describeConflict(facts: StateFacts, stored: StateFacts | undefined): string | undefined {
   if (stored === undefined) return undefined;
   if (facts.lineage !== stored.lineage)
     return `the state has lineage ${facts.lineage}; the stored one has ${stored.lineage}`;
@@ -264,7 +278,7 @@ function refusalOf(facts: StateFacts, stored: StateFacts | undefined): string | 
     : undefined;
 }
 
-function refuse(facts: StateFacts, stored: StateFacts | undefined): void {
-  const why = refusalOf(facts, stored);
+function checkNoConflict(facts: StateFacts, stored: StateFacts | undefined): void {
+  const why = describeConflict(facts, stored);
   if (why !== undefined) throw new StoreRefused('StateRefused', why);
 }

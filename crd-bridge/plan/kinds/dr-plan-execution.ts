@@ -3,42 +3,42 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { WORKFLOW_TYPES } from '../../../workflows/plan/contract.js';
 import type { RunKind } from '../../core/kind.js';
-import { fieldsOf } from '../log-fields.js';
-import { closeHistory } from '../lock/close-history.js';
+import { executionLogFields } from '../log-fields.js';
+import { closeHistoryEntry } from '../lock/close-history.js';
 import type { ExecutionStarts } from '../start/starts.js';
 import { checkAbandoned, checkRestored } from '../start/checks.js';
 import { refOf } from '../../core/object-ref.js';
-import { identityOf, nameOfTemporal } from '../start/identity.js';
-import { concludeClosed, concludeLost } from '../status/ended-outside.js';
-import { followRun } from '../status/follow-run.js';
+import { executionIdentityOf, formatTemporalIdentity } from '../start/identity.js';
+import { concludeClosedRun, concludeLostRun } from '../status/ended-outside.js';
+import { reconcileOpenRun } from '../status/follow-run.js';
 import { setProgressing } from '../status/progressing.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { stateOf, viewOf, workflowIdOf } from './execution-view.js';
+import { executionRunState, buildExecutionView, executionWorkflowId } from './execution-view.js';
 
 /** Creates the handlers that the run controller uses for DRPlanExecutions. */
 export function createExecutionKind(deps: DrDeps, starts: ExecutionStarts): RunKind<CachedExecution> {
-  const workflowId = (execution: DRPlanExecution): string => workflowIdOf(deps.cluster, execution);
+  const workflowId = (execution: DRPlanExecution): string => executionWorkflowId(deps.cluster, execution);
   return {
     words: { one: 'execution', several: 'executions' },
     workflowType: WORKFLOW_TYPES.execution,
     idPrefix: `dr/${deps.cluster}/`,
     workflowId,
-    logFields: fieldsOf,
-    state: stateOf,
-    view: (execution) => viewOf(deps, execution),
+    logFields: executionLogFields,
+    state: executionRunState,
+    view: (execution) => buildExecutionView(deps, execution),
     prepareStart: (execution) => starts.prepare(execution),
-    isStarting: (execution) => isHolderOfPlan(deps, execution),
+    isStarting: (execution) => holdsPlanLock(deps, execution),
     cancelBeforeStart: (execution) => cancelBeforeStart(starts, execution),
-    alive: (execution, run) => followRun(deps, execution, run),
-    closed: (execution, run) => concludeClosed(deps, execution, run),
+    alive: (execution, run) => reconcileOpenRun(deps, execution, run),
+    closed: (execution, run) => concludeClosedRun(deps, execution, run),
     lost: (execution) =>
-      concludeLost(deps, execution, execution.status?.temporal?.workflowId ?? workflowId(execution)),
+      concludeLostRun(deps, execution, execution.status?.temporal?.workflowId ?? workflowId(execution)),
     async mismatch(execution, connected) {
       const recorded = execution.status?.temporal;
       await setProgressing(deps, execution, {
         status: 'False',
         reason: 'TemporalMismatch',
-        message: `run "${recorded?.workflowId ?? ''}" is in ${nameOfTemporal(recorded)}, but the bridge is connected to ${nameOfTemporal(connected)}; connect the bridge to the recorded Temporal or, if it is permanently lost, end the execution: drover cancel ${execution.metadata.name} --temporal-lost`,
+        message: `run "${recorded?.workflowId ?? ''}" is in ${formatTemporalIdentity(recorded)}, but the bridge is connected to ${formatTemporalIdentity(connected)}; connect the bridge to the recorded Temporal or, if it is permanently lost, end the execution: drover cancel ${execution.metadata.name} --temporal-lost`,
       });
     },
     async held(execution, reason, message) {
@@ -46,27 +46,27 @@ export function createExecutionKind(deps: DrDeps, starts: ExecutionStarts): RunK
       else await setProgressing(deps, execution, { status: 'False', reason, message });
     },
     async blocked(execution, reason, message) {
-      const told = `${message}; to delete the execution anyway, set annotation ${ANNOTATIONS.forceDelete}: "true"`;
-      await setProgressing(deps, execution, { status: 'False', reason, message: told });
+      const fullMessage = `${message}; to delete the execution anyway, set annotation ${ANNOTATIONS.forceDelete}: "true"`;
+      await setProgressing(deps, execution, { status: 'False', reason, message: fullMessage });
       if (!isTerminalExecution(execution.status?.phase)) return;
       deps.events.record(execution, {
         type: 'Warning',
         reason: 'DeletionHeld',
         action: 'Delete',
-        message: `${reason}: ${told}`,
-        key: told,
+        message: `${reason}: ${fullMessage}`,
+        key: fullMessage,
       });
     },
-    beforeRelease: (execution, cause) => closeHistory(deps, execution, cause),
-    disown: (execution) => dropFinalizers(deps, execution, [FINALIZERS.legacyExecution]),
+    beforeRelease: (execution, cause) => closeHistoryEntry(deps, execution, cause),
+    disown: (execution) => removeFinalizers(deps, execution, [FINALIZERS.legacyExecution]),
     release: (execution) =>
-      dropFinalizers(deps, execution, [FINALIZERS.execution, FINALIZERS.legacyExecution]),
+      removeFinalizers(deps, execution, [FINALIZERS.execution, FINALIZERS.legacyExecution]),
   };
 }
 
 /** Whether the execution holds the plan lock. Acquiring the lock is the first step of a start. */
-async function isHolderOfPlan({ kube }: Pick<DrDeps, 'kube'>, execution: CachedExecution): Promise<boolean> {
-  const { uid, namespace } = identityOf(execution);
+async function holdsPlanLock({ kube }: Pick<DrDeps, 'kube'>, execution: CachedExecution): Promise<boolean> {
+  const { uid, namespace } = executionIdentityOf(execution);
   const plan = await kube.get<DRPlan>({
     apiVersion: API_VERSION,
     kind: 'DRPlan',
@@ -89,14 +89,14 @@ async function cancelBeforeStart(starts: ExecutionStarts, execution: CachedExecu
   });
 }
 
-async function dropFinalizers(
+async function removeFinalizers(
   { writer, caches }: Pick<DrDeps, 'writer' | 'caches'>,
   execution: CachedExecution,
   names: readonly string[],
 ): Promise<void> {
   await writer.metadata(caches.executions, refOf(execution), ({ metadata }) => {
     const finalizers = metadata.finalizers ?? [];
-    const kept = finalizers.filter((name) => !names.includes(name));
-    return kept.length === finalizers.length ? undefined : { finalizers: kept };
+    const remaining = finalizers.filter((name) => !names.includes(name));
+    return remaining.length === finalizers.length ? undefined : { finalizers: remaining };
   });
 }

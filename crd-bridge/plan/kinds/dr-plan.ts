@@ -5,15 +5,15 @@ import { labelValue } from '../../../api/plan/naming.js';
 import type { DRPlan, DRPlanStatus } from '../../../api/plan/types.js';
 import { findCondition, setCondition } from '../../core/conditions.js';
 import { refOf } from '../../core/object-ref.js';
-import { fieldsOfHolder } from '../log-fields.js';
-import { inspectHolder, releaseHolder } from '../lock/lock-holder.js';
-import { EXECUTED_CONDITION, wasExecuted } from '../lock/plan-state.js';
+import { lockHolderLogFields } from '../log-fields.js';
+import { inspectLockHolder, releaseFinishedHolder } from '../lock/lock-holder.js';
+import { EXECUTED_CONDITION, isPlanExecuted } from '../lock/plan-state.js';
 import type { DrDeps } from '../types.js';
-import { readyCondition } from './dr-workflow.js';
+import { setReadyFromProblems } from './dr-workflow.js';
 import type { WorkflowKind } from './dr-workflow.js';
 import { createPlanChecks } from './plan-checks.js';
 import type { PlanChecks } from './plan-checks.js';
-import { references } from './plan-references.js';
+import { listWorkflowRefs } from './plan-references.js';
 
 /** Validates plans and releases stale plan locks. */
 export interface PlanKind extends Omit<PlanChecks, 'check' | 'learnMissing'> {
@@ -24,20 +24,20 @@ export interface PlanKind extends Omit<PlanChecks, 'check' | 'learnMissing'> {
 /** Interval between checks of a lock whose holder is still active. */
 const LOCK_CHECK_MS = 60_000;
 /** Interval between checks of a lock whose execution was deleted, so that only the plan still refers to the run. */
-const GONE_CHECK_MS = 5_000;
+const ORPHANED_LOCK_CHECK_MS = 5_000;
 
 /** Creates the DRPlan reconciler. A plan has a status but no runs. */
 export function createPlanKind(deps: DrDeps, workflows: WorkflowKind): PlanKind {
   const { caches, writer } = deps;
   const { check, learnMissing, ...checks } = createPlanChecks(deps, workflows);
   // Saves one request per reconcile. The Event is deduplicated in any case.
-  const told = new Set<string>();
+  const warned = new Set<string>();
 
-  function warnOfTrigger(plan: DRPlan): void {
+  function warnAboutTriggerAnnotation(plan: DRPlan): void {
     const trigger = plan.metadata.annotations?.[ANNOTATIONS.trigger];
     const key = `${plan.metadata.uid}/${trigger}`;
-    if (trigger === undefined || told.has(key)) return;
-    told.add(key);
+    if (trigger === undefined || warned.has(key)) return;
+    warned.add(key);
     deps.events.record(plan, {
       type: 'Warning',
       reason: 'TriggerIgnored',
@@ -53,11 +53,11 @@ export function createPlanKind(deps: DrDeps, workflows: WorkflowKind): PlanKind 
       if (plan.metadata.deletionTimestamp !== undefined) return undefined;
       await learnMissing(plan);
       await writer.status(caches.plans, refOf(plan), (current) =>
-        planStatus(current, check(current), new Date().toISOString()),
+        buildPlanStatus(current, check(current), new Date().toISOString()),
       );
       await labelWithWorkflow(deps, plan);
-      warnOfTrigger(plan);
-      return sweepLock(deps, caches.plans.get(plan.metadata.namespace, plan.metadata.name) ?? plan);
+      warnAboutTriggerAnnotation(plan);
+      return releaseStaleLock(deps, caches.plans.get(plan.metadata.namespace, plan.metadata.name) ?? plan);
     },
   };
 }
@@ -69,7 +69,7 @@ async function labelWithWorkflow(
   { caches, writer }: Pick<DrDeps, 'caches' | 'writer'>,
   plan: DRPlan,
 ): Promise<void> {
-  const single = singleWorkflow(plan);
+  const single = singleWorkflowLabel(plan);
   if (plan.metadata.labels?.[LABELS.workflow] === single) return;
   await writer.metadata(caches.plans, refOf(plan), ({ metadata }) => {
     const { [LABELS.workflow]: _, ...labels } = metadata.labels ?? {};
@@ -82,16 +82,16 @@ async function labelWithWorkflow(
  *
  * @returns the requeue delay in milliseconds, or undefined for no requeue
  */
-async function sweepLock(deps: DrDeps, plan: DRPlan): Promise<number | undefined> {
+async function releaseStaleLock(deps: DrDeps, plan: DRPlan): Promise<number | undefined> {
   const holder = plan.status?.currentExecution;
   if (holder === undefined) return undefined;
-  const state = await inspectHolder(deps, plan, holder, { isActing: true });
-  if (state.kind === 'live') return state.isGone === true ? GONE_CHECK_MS : LOCK_CHECK_MS;
-  deps.log.warn({ ...fieldsOfHolder(plan, holder), why: state.why }, 'releasing a stale plan lock');
+  const state = await inspectLockHolder(deps, plan, holder, { isActing: true });
+  if (state.kind === 'live') return state.isGone === true ? ORPHANED_LOCK_CHECK_MS : LOCK_CHECK_MS;
+  deps.log.warn({ ...lockHolderLogFields(plan, holder), why: state.why }, 'releasing a stale plan lock');
   await deps.writer.status(
     deps.caches.plans,
     refOf(plan),
-    ({ status }) => status && releaseHolder(status, holder, state),
+    ({ status }) => status && releaseFinishedHolder(status, holder, state),
   );
   return undefined;
 }
@@ -100,11 +100,11 @@ async function sweepLock(deps: DrDeps, plan: DRPlan): Promise<number | undefined
  * Builds the status of a plan from its validation result. The Executed state survives edits and the Invalid phase: the
  * phase returns to Executed once the plan is valid again.
  */
-export function planStatus(plan: DRPlan, problems: readonly Problem[], now: string): DRPlanStatus {
+export function buildPlanStatus(plan: DRPlan, problems: readonly Problem[], now: string): DRPlanStatus {
   const { status, metadata } = plan;
-  const executed = wasExecuted(status);
+  const executed = isPlanExecuted(status);
   const invalid = errorsOf(problems).length > 0;
-  let conditions = readyCondition(status?.conditions, problems, metadata.generation, now);
+  let conditions = setReadyFromProblems(status?.conditions, problems, metadata.generation, now);
   if (executed && findCondition(conditions, EXECUTED_CONDITION) === undefined) {
     conditions = setCondition(
       conditions,
@@ -126,8 +126,8 @@ export function planStatus(plan: DRPlan, problems: readonly Problem[], now: stri
 }
 
 /** Returns the label value for the plan's workflow if the plan uses exactly one (S1.16). */
-function singleWorkflow(plan: DRPlan): string | undefined {
-  const keys = new Set(references(plan).map((ref) => `${ref.namespace}/${ref.name}`));
-  const [only] = references(plan);
+function singleWorkflowLabel(plan: DRPlan): string | undefined {
+  const keys = new Set(listWorkflowRefs(plan).map((ref) => `${ref.namespace}/${ref.name}`));
+  const [only] = listWorkflowRefs(plan);
   return keys.size === 1 && only !== undefined ? labelValue(only.name) : undefined;
 }

@@ -8,7 +8,7 @@ import type { Change } from '../../../kube/informer.js';
 import { setCondition } from '../../core/conditions.js';
 import { refOf } from '../../core/object-ref.js';
 import type { DrDeps } from '../types.js';
-import { references, usesOf } from './plan-references.js';
+import { listWorkflowRefs, listWorkflowUses } from './plan-references.js';
 
 /** Validates workflows and caches the results, so that plan validation can reuse them. */
 export interface WorkflowKind {
@@ -36,16 +36,16 @@ export function createWorkflowKind(deps: Pick<DrDeps, 'caches' | 'writer'>): Wor
     return found;
   }
 
-  const isOpen = (workflow: DRWorkflow): boolean =>
+  const usesUndeclaredParams = (workflow: DRWorkflow): boolean =>
     problems(workflow).some(({ reason }) => reason === UNDECLARED);
 
   /**
    * Validates with the parameters that plans supply, if the workflow uses undeclared ones and the plan cache has
    * synced.
    */
-  function judged(workflow: DRWorkflow): readonly Problem[] {
-    return isOpen(workflow) && deps.caches.plans.synced
-      ? validateWorkflow(workflow, { supplied: suppliedTo(workflow, deps.caches.plans.list()) })
+  function validateWithSuppliedParams(workflow: DRWorkflow): readonly Problem[] {
+    return usesUndeclaredParams(workflow) && deps.caches.plans.synced
+      ? validateWorkflow(workflow, { supplied: listSuppliedParams(workflow, deps.caches.plans.list()) })
       : problems(workflow);
   }
 
@@ -53,29 +53,31 @@ export function createWorkflowKind(deps: Pick<DrDeps, 'caches' | 'writer'>): Wor
     problems,
     async reconcile(workflow) {
       await deps.writer.status(deps.caches.workflows, refOf(workflow), (current) =>
-        workflowStatus(current, judged(current), new Date().toISOString()),
+        buildWorkflowStatus(current, validateWithSuppliedParams(current), new Date().toISOString()),
       );
     },
     planChanged(change) {
       const { object } = change;
       const previous = change.kind === 'set' ? change.previous : undefined;
       if (previous !== undefined && previous?.metadata.generation === object.metadata.generation) return [];
-      const used = [object, ...(previous === undefined ? [] : [previous])].flatMap(references);
+      const used = [object, ...(previous === undefined ? [] : [previous])].flatMap(listWorkflowRefs);
       const unique = new Map(used.map((ref) => [`${ref.namespace}/${ref.name}`, ref]));
       return [...unique.values()].flatMap(({ namespace, name }) => {
         const workflow = deps.caches.workflows.get(namespace, name);
-        return workflow !== undefined && isOpen(workflow) ? [workflow] : [];
+        return workflow !== undefined && usesUndeclaredParams(workflow) ? [workflow] : [];
       });
     },
   };
 }
 
 /** Returns the names of the parameters that any plan supplies to this workflow. */
-function suppliedTo({ metadata }: DRWorkflow, plans: readonly DRPlan[]): Set<string> {
+function listSuppliedParams({ metadata }: DRWorkflow, plans: readonly DRPlan[]): Set<string> {
   const { namespace = 'default', name } = metadata;
   return new Set(
     plans.flatMap((plan) => {
-      const uses = usesOf(plan).filter((use) => use.ref.namespace === namespace && use.ref.name === name);
+      const uses = listWorkflowUses(plan).filter(
+        (use) => use.ref.namespace === namespace && use.ref.name === name,
+      );
       if (uses.length === 0) return [];
       return [plan.spec.globalParams, ...uses.map(({ params }) => params)].flatMap(namesWithValue);
     }),
@@ -93,7 +95,7 @@ function namesWithValue(entries: unknown): string[] {
 }
 
 /** Builds the status of a workflow from its validation result. */
-export function workflowStatus(
+export function buildWorkflowStatus(
   workflow: DRWorkflow,
   problems: readonly Problem[],
   now: string,
@@ -102,13 +104,13 @@ export function workflowStatus(
   return {
     ...status,
     phase: errorsOf(problems).length > 0 ? 'Invalid' : 'Ready',
-    conditions: readyCondition(status?.conditions, problems, metadata.generation, now),
+    conditions: setReadyFromProblems(status?.conditions, problems, metadata.generation, now),
     ...(metadata.generation !== undefined && { observedGeneration: metadata.generation }),
   };
 }
 
 /** Sets the `Ready` condition from a validation result. The message of a valid object lists its warnings. */
-export function readyCondition(
+export function setReadyFromProblems(
   conditions: readonly Condition[] | undefined,
   problems: readonly Problem[],
   generation: number | undefined,

@@ -1,32 +1,32 @@
 /** Derives the run controller's view of a DRPlanExecution. */
 import type { ApprovalAnswer } from '../../../api/plan/actions/approval-answers.js';
-import { cancelAsked, CANCEL_VALUES } from '../../../api/core/cancel.js';
+import { parseCancelAnnotation, CANCEL_VALUES } from '../../../api/core/cancel.js';
 import { ANNOTATIONS, FINALIZERS, LABELS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { sealedAnswer } from '../../../workflows/plan/sealed.js';
 import type { RunState, RunView } from '../../core/kind.js';
-import { holds } from '../lock/plan-state.js';
-import { identityOf } from '../start/identity.js';
-import { openRevertsOf } from '../start/revert-target.js';
-import { answersOf } from '../status/answers.js';
+import { isPlanLockHeldBy } from '../lock/plan-state.js';
+import { executionIdentityOf } from '../start/identity.js';
+import { listOpenReverts } from '../start/revert-target.js';
+import { findApprovalAnswers } from '../status/answers.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
-export type ViewDeps = Pick<
+export type ExecutionViewDeps = Pick<
   DrDeps,
   'caches' | 'cluster' | 'events' | 'isAdmitted' | 'runs' | 'sealer' | 'settings'
 >;
 
 /** Recognized values of the cancel annotation. */
-const MEANT_VALUES: ReadonlySet<string> = new Set([...Object.values(CANCEL_VALUES), 'false', '']);
+const RECOGNIZED_CANCEL_VALUES: ReadonlySet<string> = new Set([...Object.values(CANCEL_VALUES), 'false', '']);
 
 /** Returns the Temporal workflow ID of an execution's run. */
-export const workflowIdOf = (cluster: string, execution: DRPlanExecution): string =>
-  runWorkflowId({ cluster, ...identityOf(execution) });
+export const executionWorkflowId = (cluster: string, execution: DRPlanExecution): string =>
+  runWorkflowId({ cluster, ...executionIdentityOf(execution) });
 
 /** Returns the lifecycle state of an execution. */
-export const stateOf = ({ metadata, status }: CachedExecution): RunState => ({
+export const executionRunState = ({ metadata, status }: CachedExecution): RunState => ({
   ended: isTerminalExecution(status?.phase),
   deleting: metadata.deletionTimestamp !== undefined,
   inherited: metadata.finalizers?.includes(FINALIZERS.legacyExecution) ?? false,
@@ -36,42 +36,42 @@ export const stateOf = ({ metadata, status }: CachedExecution): RunState => ({
  * Builds everything the run controller needs to know about an execution. Records Warning Events for ignored
  * annotations.
  */
-export function viewOf(deps: ViewDeps, execution: CachedExecution): RunView {
+export function buildExecutionView(deps: ExecutionViewDeps, execution: CachedExecution): RunView {
   const { metadata, status } = execution;
   const annotations = metadata.annotations ?? {};
-  const asked = cancelAsked(annotations);
-  const canceller = cancellerOf(deps, execution);
-  warnOfCancel(deps, execution);
+  const cancelKind = parseCancelAnnotation(annotations);
+  const canceller = findCancelRequester(deps, execution);
+  warnAboutUnknownCancelValue(deps, execution);
   // The workflow ID contains the UID, so it identifies a run of this exact object even if the stamp was removed.
-  const ours = status?.temporal?.workflowId === workflowIdOf(deps.cluster, execution);
+  const ours = status?.temporal?.workflowId === executionWorkflowId(deps.cluster, execution);
   const plan = deps.caches.plans.get(metadata.namespace, execution.spec.planRef);
   return {
-    ...stateOf(execution),
+    ...executionRunState(execution),
     ...(ours && status?.temporal !== undefined && { run: status.temporal }),
-    ...(asked !== undefined && {
+    ...(cancelKind !== undefined && {
       cancel: {
         via: 'Annotation' as const,
         ...(canceller !== undefined && { requestedBy: canceller }),
       },
     }),
-    ...(asked === 'terminate' && {
+    ...(cancelKind === 'terminate' && {
       terminate: { reason: `requested by ${canceller ?? 'an unknown user'} on the execution` },
     }),
-    ...(asked === 'temporalLost' && { isTemporalLost: true as const }),
-    goesOn:
-      holds(plan?.status?.currentExecution, identityOf(execution)) ||
+    ...(cancelKind === 'temporalLost' && { isTemporalLost: true as const }),
+    isContinuation:
+      isPlanLockHeldBy(plan?.status?.currentExecution, executionIdentityOf(execution)) ||
       annotations[ANNOTATIONS.nestedIn] !== undefined,
-    spoken:
+    hasReported:
       status?.sequence !== undefined ||
       (status?.stageStatuses?.some(({ sequence }) => sequence !== undefined) ?? false),
-    deliveries: answers(deps, execution).map((answer) => ({
+    deliveries: collectApprovalAnswers(deps, execution).map((answer) => ({
       id: answer.id,
       about: { answer: answer.at, user: answer.user },
       send: (runId) => deps.runs.answer(runId, answer),
     })),
     cancelKnown: status?.cancelRequest !== undefined,
     held: metadata.finalizers?.includes(FINALIZERS.execution) ?? false,
-    ...neededBy(deps, execution),
+    ...findDeletionBlocker(deps, execution),
     forceRelease: annotations[ANNOTATIONS.forceDelete] === 'true',
   };
 }
@@ -80,8 +80,8 @@ export function viewOf(deps: ViewDeps, execution: CachedExecution): RunView {
  * Returns the user who set the cancel annotation. Without admission the recorded user could be forged, so none is
  * returned.
  */
-export const cancellerOf = (
-  deps: Pick<ViewDeps, 'settings' | 'isAdmitted'>,
+export const findCancelRequester = (
+  deps: Pick<ExecutionViewDeps, 'settings' | 'isAdmitted'>,
   { metadata }: CachedExecution,
 ): string | undefined =>
   deps.settings.answers.verified && deps.isAdmitted(metadata.namespace ?? '')
@@ -92,10 +92,10 @@ export const cancellerOf = (
  * Returns the sealed answers to approvals. Records a Warning Event if an answer is ignored because its author is not
  * verified.
  */
-function answers(deps: ViewDeps, execution: CachedExecution): ApprovalAnswer[] {
+function collectApprovalAnswers(deps: ExecutionViewDeps, execution: CachedExecution): ApprovalAnswer[] {
   const trust = deps.settings.answers;
   const isAdmitted = deps.isAdmitted(execution.metadata.namespace ?? '');
-  const found = answersOf(execution, { ...trust, verified: trust.verified && isAdmitted });
+  const found = findApprovalAnswers(execution, { ...trust, verified: trust.verified && isAdmitted });
   if (found.unverified && !isTerminalExecution(execution.status?.phase)) {
     deps.events.record(execution, {
       type: 'Warning',
@@ -116,12 +116,13 @@ function answers(deps: ViewDeps, execution: CachedExecution): ApprovalAnswer[] {
 }
 
 /** Warns about an unrecognized value, because a user who writes `yes` assumes that the run is being canceled. */
-function warnOfCancel(
-  { events }: Pick<ViewDeps, 'events'>,
+function warnAboutUnknownCancelValue(
+  { events }: Pick<ExecutionViewDeps, 'events'>,
   { metadata, status, ...execution }: CachedExecution,
 ): void {
   const value = metadata.annotations?.[ANNOTATIONS.cancel];
-  if (value === undefined || MEANT_VALUES.has(value) || isTerminalExecution(status?.phase)) return;
+  if (value === undefined || RECOGNIZED_CANCEL_VALUES.has(value) || isTerminalExecution(status?.phase))
+    return;
   events.record(
     { ...execution, metadata },
     {
@@ -138,10 +139,13 @@ function warnOfCancel(
  * Blocks deletion during a revert: the revert restores from objects that its target owns, which would be
  * garbage-collected with the target.
  */
-function neededBy({ caches }: Pick<ViewDeps, 'caches'>, execution: CachedExecution): Pick<RunView, 'needed'> {
+function findDeletionBlocker(
+  { caches }: Pick<ExecutionViewDeps, 'caches'>,
+  execution: CachedExecution,
+): Pick<RunView, 'needed'> {
   const { metadata, status } = execution;
   if (metadata.deletionTimestamp === undefined || !isTerminalExecution(status?.phase)) return {};
-  const [revert] = openRevertsOf(execution, caches.executions.list());
+  const [revert] = listOpenReverts(execution, caches.executions.list());
   if (revert === undefined) return {};
   const { name } = revert.metadata;
   return {

@@ -2,16 +2,16 @@
 import { API_VERSION } from '../../../api/core/group.js';
 import { errorsOf } from '../../../api/core/problem.js';
 import type { Problem } from '../../../api/core/problem.js';
-import { nestedPlans } from '../../../api/plan/order/nested-plans.js';
+import { findNestedPlans } from '../../../api/plan/order/nested-plans.js';
 import type { WorkflowSpecLookup } from '../../../api/plan/order/nested-plans.js';
 import type { DRPlan, DRWorkflow } from '../../../api/plan/types.js';
 import { validatePlan } from '../../../api/plan/validate/index.js';
 import { checkPolicy } from '../../../api/plan/validate/policy.js';
 import type { Change } from '../../../kube/informer.js';
-import { noServiceAccount } from '../start/account.js';
+import { noServiceAccountMessage } from '../start/account.js';
 import type { DrDeps, DrSettings } from '../types.js';
 import type { WorkflowKind } from './dr-workflow.js';
-import { references } from './plan-references.js';
+import { listWorkflowRefs } from './plan-references.js';
 
 /** Validates plans and caches the results. */
 export interface PlanChecks {
@@ -34,7 +34,7 @@ export interface PlanChecks {
 }
 
 /** If more workflows than this are missing, the plan was most likely not applied together with them. */
-const MAX_ASKED = 50;
+const MAX_WORKFLOW_FETCHES = 50;
 
 type Deps = Pick<DrDeps, 'caches' | 'kube' | 'policies' | 'settings'>;
 
@@ -55,7 +55,7 @@ export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanCheck
   };
   const nestingPlans = (): DRPlan[] =>
     caches.plans.list().filter(({ metadata }) => nesting.has(metadata.uid ?? ''));
-  const problems = (plan: DRPlan): Problem[] => problemsOf(deps, workflows, plan);
+  const problems = (plan: DRPlan): Problem[] => findPlanProblems(deps, workflows, plan);
 
   return {
     problems,
@@ -65,19 +65,21 @@ export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanCheck
       const known = checked.get(uid);
       if (known?.generation === generation && known?.version === version()) return known.problems;
       const found = problems(plan);
-      if (nestedPlans(plan, usableWorkflow).length > 0) nesting.add(uid);
+      if (findNestedPlans(plan, usableWorkflow).length > 0) nesting.add(uid);
       else nesting.delete(uid);
       checked.set(uid, { generation, version: version(), problems: found });
       return found;
     },
     async learnMissing(plan) {
-      if (await learnWorkflows(deps, plan)) othersVersion += 1;
+      if (await fetchMissingWorkflows(deps, plan)) othersVersion += 1;
     },
     workflowChanged({ namespace, name }) {
       othersVersion += 1;
       const users = caches.plans
         .list()
-        .filter((plan) => references(plan).some((ref) => ref.name === name && ref.namespace === namespace));
+        .filter((plan) =>
+          listWorkflowRefs(plan).some((ref) => ref.name === name && ref.namespace === namespace),
+        );
       // Plans that nest the workflow's users may now be nested deeper, or be part of a cycle.
       return users.length === 0 ? [] : [...new Set([...users, ...nestingPlans()])];
     },
@@ -94,7 +96,7 @@ export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanCheck
       nestingPlans().filter(
         (plan) =>
           plan.metadata.namespace === namespace &&
-          nestedPlans(plan, usableWorkflow).some((use) => use.name === name),
+          findNestedPlans(plan, usableWorkflow).some((use) => use.name === name),
       ),
     gone({ metadata: { uid = '' } }) {
       checked.delete(uid);
@@ -103,7 +105,11 @@ export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanCheck
   };
 }
 
-function problemsOf({ caches, policies, settings }: Deps, workflows: WorkflowKind, plan: DRPlan): Problem[] {
+function findPlanProblems(
+  { caches, policies, settings }: Deps,
+  workflows: WorkflowKind,
+  plan: DRPlan,
+): Problem[] {
   const workflow = (namespace: string, name: string): DRWorkflow | undefined =>
     caches.workflows.get(namespace, name);
   const problems = validatePlan(plan, workflow, {
@@ -114,8 +120,8 @@ function problemsOf({ caches, policies, settings }: Deps, workflows: WorkflowKin
   const account = checkAccount(plan, settings);
   if (account.length > 0) return [...problems, ...account];
   const specs = policies().map(({ spec }) => spec);
-  const acts = plan.spec.serviceAccountName ?? settings.defaultServiceAccount;
-  return [...problems, ...checkPolicy(plan, workflow, specs, acts)];
+  const actingAccount = plan.spec.serviceAccountName ?? settings.defaultServiceAccount;
+  return [...problems, ...checkPolicy(plan, workflow, specs, actingAccount)];
 }
 
 /** The plan or the bridge's settings must specify the identity that actions run as (S1.5). */
@@ -127,7 +133,7 @@ function checkAccount(plan: DRPlan, settings: DrSettings): Problem[] {
       severity: 'error',
       path: 'spec.serviceAccountName',
       reason: 'NoServiceAccount',
-      message: noServiceAccount(plan.metadata.name),
+      message: noServiceAccountMessage(plan.metadata.name),
     },
   ];
 }
@@ -138,16 +144,16 @@ function checkAccount(plan: DRPlan, settings: DrSettings): Problem[] {
  *
  * @returns whether any of the missing workflows exists
  */
-async function learnWorkflows({ caches, kube }: Deps, plan: DRPlan): Promise<boolean> {
-  const missing = references(plan).filter(
+async function fetchMissingWorkflows({ caches, kube }: Deps, plan: DRPlan): Promise<boolean> {
+  const missing = listWorkflowRefs(plan).filter(
     ({ namespace, name }) => caches.workflows.get(namespace, name) === undefined,
   );
   const unique = new Map(missing.map((ref) => [`${ref.namespace}/${ref.name}`, ref]));
-  const asked = [...unique.values()].slice(0, MAX_ASKED);
-  const answers = await Promise.all(
-    asked.map((ref) => kube.get<DRWorkflow>({ apiVersion: API_VERSION, kind: 'DRWorkflow', ...ref })),
+  const toFetch = [...unique.values()].slice(0, MAX_WORKFLOW_FETCHES);
+  const responses = await Promise.all(
+    toFetch.map((ref) => kube.get<DRWorkflow>({ apiVersion: API_VERSION, kind: 'DRWorkflow', ...ref })),
   );
-  const found = answers.filter((workflow) => workflow !== undefined);
+  const found = responses.filter((workflow) => workflow !== undefined);
   for (const workflow of found) caches.workflows.learn(workflow);
   return found.length > 0;
 }

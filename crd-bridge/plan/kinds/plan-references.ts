@@ -9,7 +9,7 @@ export interface WorkflowUse {
 }
 
 /** Lists the workflow uses of a plan. Accepts a spec of any shape. */
-export function usesOf(plan: DRPlan): WorkflowUse[] {
+export function listWorkflowUses(plan: DRPlan): WorkflowUse[] {
   const { spec } = plan as { spec?: unknown };
   const list = (value: unknown): unknown[] => (Array.isArray(value) ? (value as unknown[]) : []);
   return list(isObject(spec) ? spec.stages : undefined)
@@ -24,4 +24,5 @@ export function usesOf(plan: DRPlan): WorkflowUse[] {
 }
 
 /** Lists the workflow references of a plan. Accepts a spec of any shape. */
-export const references = (plan: DRPlan): WorkflowUse['ref'][] => usesOf(plan).map(({ ref }) => ref);
+export const listWorkflowRefs = (plan: DRPlan): WorkflowUse['ref'][] =>
+  listWorkflowUses(plan).map(({ ref }) => ref);

@@ -1,10 +1,10 @@
-import { references } from './plan-references.js';
+import { listWorkflowRefs } from './plan-references.js';
 import { describe, expect, it } from 'vitest';
 import type { Problem } from '../../../api/core/problem.js';
 import type { DRPlan, DRPlanStatus } from '../../../api/plan/types.js';
 import { findCondition } from '../../core/conditions.js';
-import { planStatus } from './dr-plan.js';
-import { workflowStatus } from './dr-workflow.js';
+import { buildPlanStatus } from './dr-plan.js';
+import { buildWorkflowStatus } from './dr-workflow.js';
 
 const at = '2026-01-01T00:00:00Z';
 const error: Problem = { severity: 'error', path: 'spec.x', reason: 'InvalidField', message: 'is wrong' };
@@ -17,15 +17,15 @@ const plan = (status?: DRPlanStatus): DRPlan => ({
 
 describe('a plan', () => {
   it('is Ready or Invalid, with the reason in its condition [S1.10]', () => {
-    expect(planStatus(plan(), [], at)).toMatchObject({ phase: 'Ready', observedGeneration: 3 });
-    const invalid = planStatus(plan(), [warning, error], at);
+    expect(buildPlanStatus(plan(), [], at)).toMatchObject({ phase: 'Ready', observedGeneration: 3 });
+    const invalid = buildPlanStatus(plan(), [warning, error], at);
     expect(invalid.phase).toBe('Invalid');
     expect(findCondition(invalid.conditions, 'Ready')).toMatchObject({
       status: 'False',
       reason: 'InvalidField',
       message: 'spec.x: is wrong',
     });
-    expect(findCondition(planStatus(plan(), [warning], at).conditions, 'Ready')).toMatchObject({
+    expect(findCondition(buildPlanStatus(plan(), [warning], at).conditions, 'Ready')).toMatchObject({
       status: 'True',
       message: expect.stringContaining('is odd') as string,
     });
@@ -33,10 +33,10 @@ describe('a plan', () => {
 
   it('stays Executed across edits and an Invalid phase, including a status from bcs-drplan-controller', () => {
     const executed: DRPlanStatus = { phase: 'Executed', lastExecutionRef: 'e', lastExecutionTime: at };
-    const invalid = planStatus(plan(executed), [error], at);
+    const invalid = buildPlanStatus(plan(executed), [error], at);
     expect(invalid.phase).toBe('Invalid');
-    expect(planStatus(plan(invalid), [], at).phase).toBe('Executed');
-    expect(planStatus(plan(executed), [], at).phase).toBe('Executed');
+    expect(buildPlanStatus(plan(invalid), [], at).phase).toBe('Executed');
+    expect(buildPlanStatus(plan(executed), [], at).phase).toBe('Executed');
   });
 
   it('keeps its lock and history, and gets the same status when validated again', () => {
@@ -45,16 +45,19 @@ describe('a plan', () => {
       currentExecution: { name: 'e', uid: 'u' },
       executionHistory: [{ name: 'e', uid: 'u', operationType: 'Execute', phase: 'Running' }],
     };
-    const first = planStatus(plan(status), [], at);
+    const first = buildPlanStatus(plan(status), [], at);
     expect(first).toMatchObject(status);
-    expect(planStatus(plan(first), [], '2026-02-02T00:00:00Z')).toEqual(first);
+    expect(buildPlanStatus(plan(first), [], '2026-02-02T00:00:00Z')).toEqual(first);
   });
 });
 
 it('a workflow is Ready or Invalid', () => {
   const workflow = { metadata: { name: 'w', generation: 2 }, spec: { actions: [] } };
-  expect(workflowStatus(workflow, [error], at)).toMatchObject({ phase: 'Invalid', observedGeneration: 2 });
-  expect(workflowStatus(workflow, [warning], at).phase).toBe('Ready');
+  expect(buildWorkflowStatus(workflow, [error], at)).toMatchObject({
+    phase: 'Invalid',
+    observedGeneration: 2,
+  });
+  expect(buildWorkflowStatus(workflow, [warning], at).phase).toBe('Ready');
 });
 
 it.each<unknown>([
@@ -64,5 +67,5 @@ it.each<unknown>([
   { stages: [null] },
   { stages: [{ workflows: [null, { workflowRef: null }, { workflowRef: { name: 1 } }] }] },
 ])('a plan with the spec %j has no references', (spec) => {
-  expect(references({ metadata: { name: 'p' }, spec } as never)).toEqual([]);
+  expect(listWorkflowRefs({ metadata: { name: 'p' }, spec } as never)).toEqual([]);
 });

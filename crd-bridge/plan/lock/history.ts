@@ -3,17 +3,17 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { ExecutionRecord } from '../../../api/plan/types.js';
 
 /** A history entry to write, identified by its `uid`. */
-export type HistoryRow = ExecutionRecord & { uid: string };
+export type HistoryEntry = ExecutionRecord & { uid: string };
 
 /**
  * Whether `candidate` is the entry that bcs-drplan-controller wrote for this execution. That controller recorded no
  * UID. An entry that is still open, or has the same start time, belongs to this execution and not to another one with
  * the same name.
  */
-function isInheritedRow(candidate: ExecutionRecord, row: HistoryRow): boolean {
-  if (candidate.uid !== undefined || candidate.name !== row.name || !isTerminalExecution(row.phase))
+function isLegacyEntry(candidate: ExecutionRecord, entry: HistoryEntry): boolean {
+  if (candidate.uid !== undefined || candidate.name !== entry.name || !isTerminalExecution(entry.phase))
     return false;
-  const isSameStart = row.startTime !== undefined && candidate.startTime === row.startTime;
+  const isSameStart = entry.startTime !== undefined && candidate.startTime === entry.startTime;
   return !isTerminalExecution(candidate.phase) || isSameStart;
 }
 
@@ -21,24 +21,24 @@ function isInheritedRow(candidate: ExecutionRecord, row: HistoryRow): boolean {
  * Adds or updates an entry in a plan's history: newest first, at most ten, one per UID (S5.23). An existing entry keeps
  * its position and start time. A terminal entry is never reopened.
  */
-export function recordRow(
+export function upsertHistoryEntry(
   history: readonly ExecutionRecord[] | undefined,
-  row: HistoryRow,
+  entry: HistoryEntry,
 ): ExecutionRecord[] {
-  const rows = history ?? [];
+  const entries = history ?? [];
   const known =
-    rows.find((candidate) => candidate.uid === row.uid) ??
-    rows.find((candidate) => isInheritedRow(candidate, row));
-  if (known === undefined) return [row, ...rows].slice(0, MAX_HISTORY);
-  if (isTerminalExecution(known.phase) && !isTerminalExecution(row.phase)) return [...rows];
-  const startTime = known.startTime ?? row.startTime;
-  const merged = { ...known, ...row, ...(startTime !== undefined && { startTime }) };
-  return rows.map((candidate) => (candidate === known ? merged : candidate));
+    entries.find((candidate) => candidate.uid === entry.uid) ??
+    entries.find((candidate) => isLegacyEntry(candidate, entry));
+  if (known === undefined) return [entry, ...entries].slice(0, MAX_HISTORY);
+  if (isTerminalExecution(known.phase) && !isTerminalExecution(entry.phase)) return [...entries];
+  const startTime = known.startTime ?? entry.startTime;
+  const merged = { ...known, ...entry, ...(startTime !== undefined && { startTime }) };
+  return entries.map((candidate) => (candidate === known ? merged : candidate));
 }
 
-export function rowOf(
+export function findHistoryEntry(
   history: readonly ExecutionRecord[] | undefined,
   uid: string,
 ): ExecutionRecord | undefined {
-  return history?.find((row) => row.uid === uid);
+  return history?.find((entry) => entry.uid === uid);
 }

@@ -3,17 +3,17 @@ import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { ObjectReference } from '../../../api/core/schema.js';
 import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
 import { API_VERSION } from '../../../api/core/group.js';
-import { isElsewhere } from '../../core/temporal-identity.js';
-import { rowOf } from './history.js';
-import { identityOf, nameOfTemporal } from '../start/identity.js';
-import { endOnPlan, freeLock } from './plan-state.js';
+import { isInOtherTemporal } from '../../core/temporal-identity.js';
+import { findHistoryEntry } from './history.js';
+import { executionIdentityOf, formatTemporalIdentity } from '../start/identity.js';
+import { recordEndOnPlan, clearPlanLock } from './plan-state.js';
 import type { ExecutionEnd, ExecutionIdentity } from './plan-state.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { remainsOf } from './remains.js';
-import type { RemainsDeps } from './remains.js';
+import { inspectRunLeftovers } from './remains.js';
+import type { RunLeftoversDeps } from './remains.js';
 
 /** Whether the holder of a plan lock still needs the lock. */
-export type HolderState =
+export type LockHolderState =
   | {
       kind: 'live';
       why: string;
@@ -35,18 +35,18 @@ export type HolderState =
  * @param options.isActing whether to also terminate and settle the leftovers of a run that was ended externally and
  *   whose execution was deleted
  */
-export async function inspectHolder(
-  deps: Pick<DrDeps, 'kube' | 'caches' | 'temporal'> & RemainsDeps,
+export async function inspectLockHolder(
+  deps: Pick<DrDeps, 'kube' | 'caches' | 'temporal'> & RunLeftoversDeps,
   plan: DRPlan,
   holder: ObjectReference,
   { isActing = false }: { isActing?: boolean } = {},
-): Promise<HolderState> {
+): Promise<LockHolderState> {
   const namespace = holder.namespace ?? plan.metadata.namespace ?? 'default';
   const { name, uid } = holder;
   const cached = deps.caches.executions.get(namespace, name);
   // The common case needs no request: an execution that is running in the cache was running a moment ago.
-  if (cached !== undefined && matches(cached, uid) && !isTerminalExecution(cached.status?.phase)) {
-    return live(name, cached.status?.phase);
+  if (cached !== undefined && matchesUid(cached, uid) && !isTerminalExecution(cached.status?.phase)) {
+    return liveHolder(name, cached.status?.phase);
   }
   const object = await deps.kube.get<CachedExecution>({
     apiVersion: API_VERSION,
@@ -54,21 +54,21 @@ export async function inspectHolder(
     namespace,
     name,
   });
-  if (object !== undefined && matches(object, uid)) {
-    const end = endOf(object);
-    if (end === undefined) return live(name, object.status?.phase);
+  if (object !== undefined && matchesUid(object, uid)) {
+    const end = readExecutionEnd(object);
+    if (end === undefined) return liveHolder(name, object.status?.phase);
     return {
       kind: 'over',
       why: `execution "${name}" is ${end.phase}`,
-      ended: { execution: identityOf(object), end },
+      ended: { execution: executionIdentityOf(object), end },
     };
   }
   if (uid === undefined) return { kind: 'over', why: `execution "${name}" does not exist` };
-  const where = rowOf(plan.status?.executionHistory, uid)?.temporal;
-  if (isElsewhere(where, deps.temporal)) {
+  const recordedTemporal = findHistoryEntry(plan.status?.executionHistory, uid)?.temporal;
+  if (isInOtherTemporal(recordedTemporal, deps.temporal)) {
     return {
       kind: 'live',
-      why: `execution "${name}" was deleted, and its run is in ${nameOfTemporal(where)}, but the bridge is connected to ${nameOfTemporal(deps.temporal)}; connect the bridge to the recorded Temporal or, once you know that the run has finished, remove status.currentExecution from the plan`,
+      why: `execution "${name}" was deleted, and its run is in ${formatTemporalIdentity(recordedTemporal)}, but the bridge is connected to ${formatTemporalIdentity(deps.temporal)}; connect the bridge to the recorded Temporal or, once you know that the run has finished, remove status.currentExecution from the plan`,
     };
   }
   const run = await deps.runs.describe(runWorkflowId({ cluster: deps.cluster, namespace, name, uid }));
@@ -79,7 +79,7 @@ export async function inspectHolder(
       isGone,
       why: `execution "${name}" was deleted, but its run "${run.workflowId}" has not ended yet; wait for it or, if it is stuck, end it with "drover cancel ${name} -n ${namespace} --terminate"`,
     };
-  const remains = run === undefined ? undefined : await remainsOf(deps, run, isActing);
+  const remains = run === undefined ? undefined : await inspectRunLeftovers(deps, run, isActing);
   return remains === undefined
     ? { kind: 'over', why: `execution "${name}" does not exist and has no open run` }
     : {
@@ -90,7 +90,7 @@ export async function inspectHolder(
 }
 
 /** Returns how an execution ended according to its own status, or undefined if it has not ended. */
-export function endOf({ status }: DRPlanExecution): ExecutionEnd | undefined {
+export function readExecutionEnd({ status }: DRPlanExecution): ExecutionEnd | undefined {
   const { phase, startTime, completionTime } = status ?? {};
   if (!isTerminalExecution(phase)) return undefined;
   return {
@@ -105,31 +105,31 @@ export function endOf({ status }: DRPlanExecution): ExecutionEnd | undefined {
  * execution still shows how it ended, otherwise only that it is no longer running. Guarded by UID, like every
  * completion.
  */
-export function releaseHolder(
+export function releaseFinishedHolder(
   status: DRPlanStatus,
   holder: ObjectReference,
-  { ended }: Extract<HolderState, { kind: 'over' }>,
+  { ended }: Extract<LockHolderState, { kind: 'over' }>,
 ): DRPlanStatus {
   const { uid } = holder;
   if (status.currentExecution === undefined || status.currentExecution.uid !== uid) return status;
-  if (ended !== undefined) return endOnPlan(status, ended.execution, ended.end);
-  const rows = status.executionHistory ?? [];
+  if (ended !== undefined) return recordEndOnPlan(status, ended.execution, ended.end);
+  const entries = status.executionHistory ?? [];
   // History entries and locks written by bcs-drplan-controller have no UID.
-  const open = rows.find(
-    (row) =>
-      !isTerminalExecution(row.phase) &&
-      (uid === undefined ? row.uid === undefined && row.name === holder.name : row.uid === uid),
+  const open = entries.find(
+    (entry) =>
+      !isTerminalExecution(entry.phase) &&
+      (uid === undefined ? entry.uid === undefined && entry.name === holder.name : entry.uid === uid),
   );
-  const freed = freeLock(status, uid);
+  const freed = clearPlanLock(status, uid);
   if (open === undefined) return freed;
   const closed = { ...open, phase: 'Cancelled', completionTime: new Date().toISOString() };
-  return { ...freed, executionHistory: rows.map((row) => (row === open ? closed : row)) };
+  return { ...freed, executionHistory: entries.map((entry) => (entry === open ? closed : entry)) };
 }
 
-const matches = (object: CachedExecution, uid: string | undefined): boolean =>
+const matchesUid = (object: CachedExecution, uid: string | undefined): boolean =>
   uid === undefined || object.metadata.uid === uid;
 
-const live = (name: string, phase: string | undefined): HolderState => ({
+const liveHolder = (name: string, phase: string | undefined): LockHolderState => ({
   kind: 'live',
   why: `execution "${name}" is ${phase ?? 'Pending'}; wait for it to finish, or cancel it`,
 });

@@ -1,12 +1,12 @@
 import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
-import { fieldsOfHolder } from '../log-fields.js';
+import { lockHolderLogFields } from '../log-fields.js';
 import { findPlan } from '../start/find-plan.js';
 import { refOf } from '../../core/object-ref.js';
-import { inspectHolder, releaseHolder } from './lock-holder.js';
+import { inspectLockHolder, releaseFinishedHolder } from './lock-holder.js';
 import { checkPlanPhase, planBusy } from '../start/plan-checks.js';
-import { abandonOnPlan, freeLock, holds, takeLock } from './plan-state.js';
+import { recordAbandonedOnPlan, clearPlanLock, isPlanLockHeldBy, acquirePlanLock } from './plan-state.js';
 import type { ExecutionEnd, ExecutionIdentity } from './plan-state.js';
-import { refuse, Refused, throwIf } from '../start/refused.js';
+import { rejectStart, StartRejectedError, throwIfRejected } from '../start/refused.js';
 import type { DrDeps } from '../types.js';
 
 /** Acquires and releases plan locks for executions that are about to start. */
@@ -47,29 +47,32 @@ export function createPlanLock(deps: DrDeps): PlanLock {
           busy = undefined;
           changed = current.metadata.generation !== plan.metadata.generation;
           if (changed) return undefined;
-          throwIf(checkPlanPhase(execution, current, identity));
-          const taken = takeLock(current.status, identity, now(), deps.temporal);
+          throwIfRejected(checkPlanPhase(execution, current, identity));
+          const taken = acquirePlanLock(current.status, identity, now(), deps.temporal);
           if (taken === undefined) busy = current.status?.currentExecution;
           return taken;
         });
         if (result.kind === 'gone')
-          return refuse('PlanNotFound', `DRPlan "${plan.metadata.name}" was deleted`);
+          return rejectStart('PlanNotFound', `DRPlan "${plan.metadata.name}" was deleted`);
         if (changed) return false;
         if (busy === undefined) return true;
-        const holder = await inspectHolder(deps, result.object, busy);
-        if (holder.kind === 'live') throw new Refused(planBusy(plan.metadata.name, holder.why));
+        const holder = await inspectLockHolder(deps, result.object, busy);
+        if (holder.kind === 'live') throw new StartRejectedError(planBusy(plan.metadata.name, holder.why));
         const stale = busy;
-        deps.log.warn({ ...fieldsOfHolder(plan, stale), why: holder.why }, 'releasing a stale plan lock');
+        deps.log.warn(
+          { ...lockHolderLogFields(plan, stale), why: holder.why },
+          'releasing a stale plan lock',
+        );
         await deps.writer.status(
           caches.plans,
           refOf(plan),
-          ({ status }) => status && releaseHolder(status, stale, holder),
+          ({ status }) => status && releaseFinishedHolder(status, stale, holder),
         );
       }
     });
   }
 
-  async function change(
+  async function updatePlanStatus(
     execution: DRPlanExecution,
     identity: ExecutionIdentity,
     next: (status: DRPlanStatus) => DRPlanStatus | undefined,
@@ -90,15 +93,15 @@ export function createPlanLock(deps: DrDeps): PlanLock {
   return {
     take,
     giveBack: (execution, identity) =>
-      change(execution, identity, (status) => {
-        if (!holds(status.currentExecution, identity)) return undefined;
-        const freed = freeLock(status, status.currentExecution?.uid);
+      updatePlanStatus(execution, identity, (status) => {
+        if (!isPlanLockHeldBy(status.currentExecution, identity)) return undefined;
+        const freed = clearPlanLock(status, status.currentExecution?.uid);
         return {
           ...freed,
-          executionHistory: (freed.executionHistory ?? []).filter((row) => row.uid !== identity.uid),
+          executionHistory: (freed.executionHistory ?? []).filter((entry) => entry.uid !== identity.uid),
         };
       }),
     abandon: (execution, identity, end) =>
-      change(execution, identity, (status) => abandonOnPlan(status, identity, end)),
+      updatePlanStatus(execution, identity, (status) => recordAbandonedOnPlan(status, identity, end)),
   };
 }

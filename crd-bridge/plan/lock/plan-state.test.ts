@@ -2,9 +2,15 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanStatus } from '../../../api/plan/types.js';
-import { recordRow } from './history.js';
-import { releaseHolder } from './lock-holder.js';
-import { abandonOnPlan, endOnPlan, freeLock, takeLock, wasExecuted } from './plan-state.js';
+import { upsertHistoryEntry } from './history.js';
+import { releaseFinishedHolder } from './lock-holder.js';
+import {
+  recordAbandonedOnPlan,
+  recordEndOnPlan,
+  clearPlanLock,
+  acquirePlanLock,
+  isPlanExecuted,
+} from './plan-state.js';
 import type { ExecutionIdentity } from './plan-state.js';
 
 const execution = (
@@ -21,8 +27,8 @@ const execution = (
 const at = '2026-01-01T00:00:00Z';
 const end = (phase: 'Succeeded' | 'Failed' | 'Cancelled') => ({ phase, startTime: at, completionTime: at });
 
-function lock(status: DRPlanStatus | undefined, who: ExecutionIdentity): DRPlanStatus {
-  const taken = takeLock(status, who, at);
+function lock(status: DRPlanStatus | undefined, identity: ExecutionIdentity): DRPlanStatus {
+  const taken = acquirePlanLock(status, identity, at);
   if (taken === undefined) throw new Error('busy');
   return taken;
 }
@@ -32,42 +38,49 @@ describe('the lock', () => {
     const held = lock({ phase: 'Ready' }, execution('1'));
     expect(held.currentExecution).toMatchObject({ name: 'run-1', uid: '1' });
     expect(held.executionHistory).toMatchObject([{ uid: '1', phase: 'Running' }]);
-    expect(takeLock(held, execution('1'), at)).toEqual(held);
-    expect(takeLock(held, execution('2'), at)).toBeUndefined();
+    expect(acquirePlanLock(held, execution('1'), at)).toEqual(held);
+    expect(acquirePlanLock(held, execution('2'), at)).toBeUndefined();
     // Same name, different object.
-    expect(takeLock(held, { ...execution('2'), name: 'run-1' }, at)).toBeUndefined();
+    expect(acquirePlanLock(held, { ...execution('2'), name: 'run-1' }, at)).toBeUndefined();
   });
 
   it('is released only by its holder [S5.4] [S5.21]', () => {
     const held = lock({ phase: 'Ready' }, execution('1'));
-    expect(endOnPlan(held, execution('2'), end('Succeeded'))).toEqual(held);
-    expect(freeLock(held, '2')).toEqual(held);
-    expect(freeLock(held, '1').currentExecution).toBeUndefined();
-    expect(endOnPlan(held, execution('1'), end('Failed')).currentExecution).toBeUndefined();
+    expect(recordEndOnPlan(held, execution('2'), end('Succeeded'))).toEqual(held);
+    expect(clearPlanLock(held, '2')).toEqual(held);
+    expect(clearPlanLock(held, '1').currentExecution).toBeUndefined();
+    expect(recordEndOnPlan(held, execution('1'), end('Failed')).currentExecution).toBeUndefined();
   });
 });
 
 describe('recording the end of an execution on its plan', () => {
   it('sets Executed on success and Ready after a revert; a failure or cancellation keeps the phase [S1.17]', () => {
-    let status = endOnPlan(lock({ phase: 'Ready' }, execution('1')), execution('1'), end('Succeeded'));
+    let status = recordEndOnPlan(lock({ phase: 'Ready' }, execution('1')), execution('1'), end('Succeeded'));
     expect(status).toMatchObject({ phase: 'Executed', lastExecutionRef: 'run-1', lastExecutionTime: at });
-    status = endOnPlan(lock(status, execution('2', 'Revert')), execution('2', 'Revert'), end('Failed'));
+    status = recordEndOnPlan(lock(status, execution('2', 'Revert')), execution('2', 'Revert'), end('Failed'));
     expect(status).toMatchObject({ phase: 'Executed', lastExecutionRef: 'run-1' });
-    status = endOnPlan(lock(status, execution('3', 'Revert')), execution('3', 'Revert'), end('Succeeded'));
+    status = recordEndOnPlan(
+      lock(status, execution('3', 'Revert')),
+      execution('3', 'Revert'),
+      end('Succeeded'),
+    );
     expect(status).toMatchObject({ phase: 'Ready', lastExecutionRef: 'run-3' });
-    expect(wasExecuted(status)).toBe(false);
+    expect(isPlanExecuted(status)).toBe(false);
   });
 
   it('keeps Executed when the reverted run is not the latest successful one', () => {
-    const run = (before: DRPlanStatus | undefined, who: ExecutionIdentity, phase: 'Succeeded' | 'Failed') =>
-      endOnPlan(lock(before, who), who, end(phase));
+    const run = (
+      before: DRPlanStatus | undefined,
+      identity: ExecutionIdentity,
+      phase: 'Succeeded' | 'Failed',
+    ) => recordEndOnPlan(lock(before, identity), identity, end(phase));
     const first = run({ phase: 'Ready' }, execution('1'), 'Succeeded');
     expect(first.executedBy?.uid).toBe('1');
     // A failed rerun is undone; the first run is still in effect.
     const failed = run(first, execution('2'), 'Failed');
     const undone = run(failed, execution('3', 'Revert', '2'), 'Succeeded');
     expect(undone).toMatchObject({ phase: 'Executed', executedBy: { uid: '1' } });
-    expect(wasExecuted(undone)).toBe(true);
+    expect(isPlanExecuted(undone)).toBe(true);
     // This holds even after the first run has dropped out of the history.
     let many = undone;
     for (let n = 10; n < 25; n += 1) many = run(many, execution(String(n), 'Revert', '2'), 'Failed');
@@ -78,8 +91,8 @@ describe('recording the end of an execution on its plan', () => {
   });
 
   it('sets Ready after a Delete run, and restores the previous executedBy when that run is reverted [S1.19]', () => {
-    const run = (before: DRPlanStatus | undefined, who: ExecutionIdentity) =>
-      endOnPlan(lock(before, who), who, end('Succeeded'));
+    const run = (before: DRPlanStatus | undefined, identity: ExecutionIdentity) =>
+      recordEndOnPlan(lock(before, identity), identity, end('Succeeded'));
     const installed = run({ phase: 'Ready' }, { ...execution('1'), mode: 'Install' });
     const upgraded = run(installed, { ...execution('2'), mode: 'Upgrade' });
     expect(upgraded).toMatchObject({ phase: 'Executed', executedBy: { uid: '2' } });
@@ -94,41 +107,45 @@ describe('recording the end of an execution on its plan', () => {
   });
 
   it('takes the revert target from the history row when only its name is known', () => {
-    const first = endOnPlan(lock({ phase: 'Ready' }, execution('1')), execution('1'), end('Succeeded'));
+    const first = recordEndOnPlan(lock({ phase: 'Ready' }, execution('1')), execution('1'), end('Succeeded'));
     const locked = lock(first, execution('2', 'Revert', '1'));
     const nameOnly = { ...execution('2', 'Revert'), target: { name: 'another' } };
-    expect(endOnPlan(locked, nameOnly, end('Succeeded')).phase).toBe('Ready');
+    expect(recordEndOnPlan(locked, nameOnly, end('Succeeded')).phase).toBe('Ready');
   });
 
   it('remembers the execution while the plan is Invalid', () => {
-    const status = endOnPlan(lock({ phase: 'Invalid' }, execution('1')), execution('1'), end('Succeeded'));
+    const status = recordEndOnPlan(
+      lock({ phase: 'Invalid' }, execution('1')),
+      execution('1'),
+      end('Succeeded'),
+    );
     expect(status.phase).toBe('Invalid');
-    expect(wasExecuted(status)).toBe(true);
+    expect(isPlanExecuted(status)).toBe(true);
   });
 
   it('is recognized in statuses written by bcs-drplan-controller', () => {
-    expect(wasExecuted({ phase: 'Executed' })).toBe(true);
+    expect(isPlanExecuted({ phase: 'Executed' })).toBe(true);
     const row = { name: 'a', operationType: 'Execute', phase: 'Succeeded' };
-    expect(wasExecuted({ phase: 'Invalid', executionHistory: [{ ...row, phase: 'Failed' }, row] })).toBe(
+    expect(isPlanExecuted({ phase: 'Invalid', executionHistory: [{ ...row, phase: 'Failed' }, row] })).toBe(
       true,
     );
     expect(
-      wasExecuted({ phase: 'Invalid', executionHistory: [{ ...row, operationType: 'Revert' }, row] }),
+      isPlanExecuted({ phase: 'Invalid', executionHistory: [{ ...row, operationType: 'Revert' }, row] }),
     ).toBe(false);
-    expect(wasExecuted(undefined)).toBe(false);
+    expect(isPlanExecuted(undefined)).toBe(false);
   });
 
   it('never overwrites a newer execution when it is repeated or late [S5.24]', () => {
-    const first = endOnPlan(lock({ phase: 'Ready' }, execution('1')), execution('1'), end('Succeeded'));
+    const first = recordEndOnPlan(lock({ phase: 'Ready' }, execution('1')), execution('1'), end('Succeeded'));
     const second = lock(first, execution('2', 'Revert'));
-    expect(endOnPlan(second, execution('1'), end('Succeeded'))).toEqual(second);
-    const third = endOnPlan(second, execution('2', 'Revert'), end('Succeeded'));
-    expect(endOnPlan(third, execution('1'), end('Succeeded'))).toEqual(third);
+    expect(recordEndOnPlan(second, execution('1'), end('Succeeded'))).toEqual(second);
+    const third = recordEndOnPlan(second, execution('2', 'Revert'), end('Succeeded'));
+    expect(recordEndOnPlan(third, execution('1'), end('Succeeded'))).toEqual(third);
   });
 
   it('still closes the history row if the lock was released in the meantime', () => {
-    const swept = freeLock(lock({ phase: 'Ready' }, execution('1')), '1');
-    const status = endOnPlan(swept, execution('1'), end('Cancelled'));
+    const swept = clearPlanLock(lock({ phase: 'Ready' }, execution('1')), '1');
+    const status = recordEndOnPlan(swept, execution('1'), end('Cancelled'));
     expect(status.executionHistory).toMatchObject([{ uid: '1', phase: 'Cancelled' }]);
     expect(status.phase).toBe('Ready');
   });
@@ -143,18 +160,18 @@ describe('state that bcs-drplan-controller left on a plan', () => {
   });
 
   it('loses the lock and has its open row closed when the execution is abandoned [S5.14]', () => {
-    expect(abandonOnPlan(held('Running'), execution('1'), end('Failed'))).toEqual({
+    expect(recordAbandonedOnPlan(held('Running'), execution('1'), end('Failed'))).toEqual({
       phase: 'Ready',
       executionHistory: [{ ...row, uid: '1', phase: 'Failed', completionTime: at }],
     });
-    expect(abandonOnPlan({ phase: 'Ready' }, execution('1'), end('Failed'))).toBeUndefined();
+    expect(recordAbandonedOnPlan({ phase: 'Ready' }, execution('1'), end('Failed'))).toBeUndefined();
     const taken = lock({ ...held('Running'), currentExecution: undefined }, execution('2'));
-    expect(abandonOnPlan(taken, execution('1'), end('Failed'))?.currentExecution?.uid).toBe('2');
+    expect(recordAbandonedOnPlan(taken, execution('1'), end('Failed'))?.currentExecution?.uid).toBe('2');
   });
 
   it('keeps a single row, matched without a uid, when Drover releases an ended execution', () => {
     for (const phase of ['Running', 'Succeeded']) {
-      expect(endOnPlan(held(phase), execution('1'), end('Succeeded'))).toMatchObject({
+      expect(recordEndOnPlan(held(phase), execution('1'), end('Succeeded'))).toMatchObject({
         phase: 'Executed',
         executionHistory: [{ uid: '1', phase: 'Succeeded' }],
       });
@@ -163,7 +180,7 @@ describe('state that bcs-drplan-controller left on a plan', () => {
 
   it('has its lock released and its row closed if the execution is gone', () => {
     const over = { kind: 'over', why: 'gone' } as const;
-    const freed = releaseHolder(held('Running'), { name: 'run-1', namespace: 'ns' }, over);
+    const freed = releaseFinishedHolder(held('Running'), { name: 'run-1', namespace: 'ns' }, over);
     expect(freed.currentExecution).toBeUndefined();
     expect(freed.executionHistory).toMatchObject([{ name: 'run-1', phase: 'Cancelled' }]);
   });
@@ -183,10 +200,10 @@ describe('history', () => {
           { maxLength: 40 },
         ),
         (writes) => {
-          let rows = recordRow(undefined, row('first', 'Running'));
+          let rows = upsertHistoryEntry(undefined, row('first', 'Running'));
           for (const write of writes) {
             const before = rows.find((known) => known.uid === write.uid);
-            rows = recordRow(rows, row(write.uid, write.phase));
+            rows = upsertHistoryEntry(rows, row(write.uid, write.phase));
             const after = rows.find((known) => known.uid === write.uid);
             if (before !== undefined && isTerminalExecution(before.phase)) {
               expect(isTerminalExecution(after?.phase)).toBe(true);
@@ -202,7 +219,7 @@ describe('history', () => {
 
   it('distinguishes executions with the same name, and keeps bcs-drplan-controller rows that have no uid [S5.23]', () => {
     const old = { name: 'run', operationType: 'Execute', phase: 'Succeeded' };
-    const rows = recordRow(recordRow([old], { ...row('1', 'Running'), name: 'run' }), {
+    const rows = upsertHistoryEntry(upsertHistoryEntry([old], { ...row('1', 'Running'), name: 'run' }), {
       ...row('2', 'Running'),
       name: 'run',
     });

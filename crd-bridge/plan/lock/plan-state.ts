@@ -8,7 +8,7 @@ import type { ObjectReference } from '../../../api/core/schema.js';
 import type { DRPlanStatus, ExecutionRecord } from '../../../api/plan/types.js';
 import { findCondition, setCondition } from '../../core/conditions.js';
 import type { TemporalIdentity } from '../../core/temporal-identity.js';
-import { recordRow, rowOf } from './history.js';
+import { upsertHistoryEntry, findHistoryEntry } from './history.js';
 
 /** The condition that records whether a plan is executed, independently of its current phase. */
 export const EXECUTED_CONDITION = 'Executed';
@@ -28,7 +28,7 @@ export interface ExecutionIdentity {
 /**
  * Whether the lock reference points to this execution. A reference without a UID was written by bcs-drplan-controller.
  */
-export function holds(
+export function isPlanLockHeldBy(
   holder: ObjectReference | undefined,
   execution: { name: string; uid: string },
 ): boolean {
@@ -44,14 +44,14 @@ export function holds(
  *   deleted.
  * @returns undefined if another execution holds the lock
  */
-export function takeLock(
+export function acquirePlanLock(
   status: DRPlanStatus | undefined,
   execution: ExecutionIdentity,
   now: string,
   temporal?: TemporalIdentity,
 ): DRPlanStatus | undefined {
   const holder = status?.currentExecution;
-  if (holder !== undefined && !holds(holder, execution)) return undefined;
+  if (holder !== undefined && !isPlanLockHeldBy(holder, execution)) return undefined;
   return {
     ...status,
     currentExecution: {
@@ -61,7 +61,7 @@ export function takeLock(
       namespace: execution.namespace,
       uid: execution.uid,
     },
-    executionHistory: recordRow(status?.executionHistory, {
+    executionHistory: upsertHistoryEntry(status?.executionHistory, {
       name: execution.name,
       namespace: execution.namespace,
       uid: execution.uid,
@@ -69,7 +69,7 @@ export function takeLock(
       ...(execution.mode !== undefined && { mode: execution.mode }),
       phase: 'Running',
       ...(execution.target?.uid !== undefined && { revertOf: execution.target.uid }),
-      startTime: rowOf(status?.executionHistory, execution.uid)?.startTime ?? now,
+      startTime: findHistoryEntry(status?.executionHistory, execution.uid)?.startTime ?? now,
       ...(temporal !== undefined && {
         temporal: {
           ...(temporal.clusterId !== undefined && { clusterId: temporal.clusterId }),
@@ -92,18 +92,18 @@ export interface ExecutionEnd {
  * an execution that does not hold the lock only closes its own open entry, so a late or repeated call never overwrites
  * what a newer execution wrote (S5.24).
  */
-export function endOnPlan(
+export function recordEndOnPlan(
   status: DRPlanStatus | undefined,
   execution: ExecutionIdentity,
   end: ExecutionEnd,
 ): DRPlanStatus {
-  const row = rowOf(status?.executionHistory, execution.uid);
-  const isHolder = holds(status?.currentExecution, execution);
-  const isOpen = row !== undefined && !isTerminalExecution(row.phase);
+  const entry = findHistoryEntry(status?.executionHistory, execution.uid);
+  const isHolder = isPlanLockHeldBy(status?.currentExecution, execution);
+  const isOpen = entry !== undefined && !isTerminalExecution(entry.phase);
   if (!isHolder && !isOpen) return { ...status };
   const next: DRPlanStatus = {
     ...status,
-    executionHistory: recordRow(status?.executionHistory, {
+    executionHistory: upsertHistoryEntry(status?.executionHistory, {
       name: execution.name,
       namespace: execution.namespace,
       uid: execution.uid,
@@ -120,7 +120,7 @@ export function endOnPlan(
   if (end.phase !== 'Succeeded') return next;
   next.lastExecutionRef = execution.name;
   next.lastExecutionTime = end.completionTime;
-  const restored = restoredBy(next.executionHistory, execution);
+  const restored = findRestoredExecution(next.executionHistory, execution);
   if (execution.operation === 'Execute' && execution.mode === 'Delete') {
     // The plan's effects were deleted, so it can be executed again.
     delete next.executedBy;
@@ -129,14 +129,14 @@ export function endOnPlan(
     next.executedBy = { apiVersion: API_VERSION, kind: 'DRPlanExecution', name, namespace, uid };
   } else if (restored !== undefined) {
     next.executedBy = { apiVersion: API_VERSION, kind: 'DRPlanExecution', ...restored };
-  } else if (!isInEffect(status, execution.target?.name, execution.target?.uid ?? row?.revertOf)) {
+  } else if (!isInEffect(status, execution.target?.name, execution.target?.uid ?? entry?.revertOf)) {
     // An earlier or failed run was reverted. The newest successful run is still in effect.
     return next;
   } else {
     delete next.executedBy;
   }
   const executed = next.executedBy !== undefined;
-  const [reason, what] = describe(execution, restored !== undefined);
+  const [reason, what] = describeOperation(execution, restored !== undefined);
   next.conditions = setCondition(
     next.conditions,
     {
@@ -151,31 +151,31 @@ export function endOnPlan(
   return next;
 }
 
-function describe({ operation, mode }: ExecutionIdentity, restored: boolean): [string, string] {
+function describeOperation({ operation, mode }: ExecutionIdentity, restored: boolean): [string, string] {
   if (operation === 'Execute') return mode === 'Delete' ? ['Deleted', 'deleted'] : ['Executed', 'executed'];
   return restored ? ['Restored', 'deletion reverted'] : ['Reverted', 'reverted'];
 }
 
 /** For a Revert of a run in mode Delete, returns the execution whose effects exist again. */
-function restoredBy(
+function findRestoredExecution(
   history: readonly ExecutionRecord[] = [],
   { operation, uid, target }: ExecutionIdentity,
 ): { name: string; namespace?: string; uid?: string } | undefined {
   if (operation !== 'Revert') return undefined;
-  const undone = target?.uid ?? rowOf(history, uid)?.revertOf;
-  if (undone === undefined || rowOf(history, undone)?.mode !== 'Delete') return undefined;
+  const undone = target?.uid ?? findHistoryEntry(history, uid)?.revertOf;
+  if (undone === undefined || findHistoryEntry(history, undone)?.mode !== 'Delete') return undefined;
   const reverted = new Set(
     history.flatMap(({ phase, revertOf }) => (phase === 'Succeeded' && revertOf ? [revertOf] : [])),
   );
-  const row = history.find(
+  const entry = history.find(
     (candidate) =>
       candidate.operationType === 'Execute' &&
       candidate.phase === 'Succeeded' &&
       candidate.mode !== 'Delete' &&
       !reverted.has(candidate.uid ?? ''),
   );
-  if (row === undefined) return undefined;
-  const { name, namespace, uid: executed } = row;
+  if (entry === undefined) return undefined;
+  const { name, namespace, uid: executed } = entry;
   return {
     name,
     ...(namespace !== undefined && { namespace }),
@@ -189,17 +189,17 @@ function restoredBy(
  *
  * @returns undefined if there is nothing to change
  */
-export function abandonOnPlan(
+export function recordAbandonedOnPlan(
   status: DRPlanStatus,
   execution: ExecutionIdentity,
   end: ExecutionEnd,
 ): DRPlanStatus | undefined {
-  const isHolder = holds(status.currentExecution, execution);
-  const rows = status.executionHistory ?? [];
-  const open = rows.find(
-    (row) =>
-      !isTerminalExecution(row.phase) &&
-      (row.uid === undefined ? row.name === execution.name : row.uid === execution.uid),
+  const isHolder = isPlanLockHeldBy(status.currentExecution, execution);
+  const entries = status.executionHistory ?? [];
+  const open = entries.find(
+    (entry) =>
+      !isTerminalExecution(entry.phase) &&
+      (entry.uid === undefined ? entry.name === execution.name : entry.uid === execution.uid),
   );
   if (!isHolder && open === undefined) return undefined;
   const { currentExecution, ...rest } = status;
@@ -207,10 +207,10 @@ export function abandonOnPlan(
     ...rest,
     ...(!isHolder && currentExecution !== undefined && { currentExecution }),
     ...(open !== undefined && {
-      executionHistory: rows.map((row) =>
-        row === open
-          ? { ...row, uid: execution.uid, phase: end.phase, completionTime: end.completionTime }
-          : row,
+      executionHistory: entries.map((entry) =>
+        entry === open
+          ? { ...entry, uid: execution.uid, phase: end.phase, completionTime: end.completionTime }
+          : entry,
       ),
     }),
   };
@@ -222,7 +222,7 @@ function isInEffect(
   name: string | undefined,
   uid: string | undefined,
 ): boolean {
-  const executedBy = executedByOf(status);
+  const executedBy = findExecutionInEffect(status);
   if (executedBy === undefined) return true;
   return executedBy.uid === undefined || uid === undefined
     ? executedBy.name === name
@@ -233,18 +233,20 @@ function isInEffect(
  * Returns the newest successful Execute that has not been reverted. Falls back to the history if `status.executedBy` is
  * not set.
  */
-export function executedByOf(
+export function findExecutionInEffect(
   status: DRPlanStatus | undefined,
 ): { name: string; uid?: string | undefined } | undefined {
-  if (!wasExecuted(status)) return undefined;
+  if (!isPlanExecuted(status)) return undefined;
   return (
     status?.executedBy ??
-    status?.executionHistory?.find((row) => row.operationType === 'Execute' && row.phase === 'Succeeded')
+    status?.executionHistory?.find(
+      (entry) => entry.operationType === 'Execute' && entry.phase === 'Succeeded',
+    )
   );
 }
 
 /** Clears the lock of a holder that is known to have finished but has not recorded its end. */
-export function freeLock(status: DRPlanStatus, uid: string | undefined): DRPlanStatus {
+export function clearPlanLock(status: DRPlanStatus, uid: string | undefined): DRPlanStatus {
   if (status.currentExecution === undefined || status.currentExecution.uid !== uid) return status;
   const { currentExecution: _, ...next } = status;
   return next;
@@ -254,11 +256,11 @@ export function freeLock(status: DRPlanStatus, uid: string | undefined): DRPlanS
  * Whether the last successful operation was an Execute. This is stored as a condition, so it survives edits and the
  * Invalid phase. For a status written by bcs-drplan-controller, it is derived from the phase or the history.
  */
-export function wasExecuted(status: DRPlanStatus | undefined): boolean {
+export function isPlanExecuted(status: DRPlanStatus | undefined): boolean {
   const condition = findCondition(status?.conditions, EXECUTED_CONDITION);
   if (condition !== undefined) return condition.status === 'True';
   if (status?.phase === 'Executed') return true;
   if (status?.phase === 'Ready') return false;
-  const last = status?.executionHistory?.find((row) => row.phase === 'Succeeded');
+  const last = status?.executionHistory?.find((entry) => entry.phase === 'Succeeded');
   return last?.operationType === 'Execute';
 }

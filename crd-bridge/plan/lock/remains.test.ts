@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { RunDescription, Runs } from '../../../client/runs/runs.js';
 import type { RunInput } from '../../../workflows/plan/contract.js';
-import { remainsOf } from './remains.js';
-import type { RemainsDeps } from './remains.js';
+import { inspectRunLeftovers } from './remains.js';
+import type { RunLeftoversDeps } from './remains.js';
 
 const closed: RunDescription = {
   workflowId: 'id',
@@ -30,32 +30,32 @@ function setup() {
       state = 'Terminated';
       return Promise.resolve('accepted');
     },
-    told: () => Promise.resolve({ begun: [], ended: [] }),
+    readStageActions: () => Promise.resolve({ begun: [], ended: [] }),
     unfinished: () => Promise.resolve({ actions: [], plans: [] }),
-    settlements: { look: () => Promise.resolve({ kind: 'none' }), start: () => Promise.resolve() },
+    settlements: { getState: () => Promise.resolve({ kind: 'none' }), start: () => Promise.resolve() },
   };
-  const silent = (): void => undefined;
+  const noop = (): void => undefined;
   const deps = {
     runs,
     cluster: 'c',
     settings: { bounds: {}, taskWaitMs: 30_000 },
-    log: { debug: silent, info: silent, warn: silent, error: silent },
-  } as unknown as RemainsDeps;
+    log: { debug: noop, info: noop, warn: noop, error: noop },
+  } as unknown as RunLeftoversDeps;
   return { deps, terminated };
 }
 
 it('a leftover stage holds the plan, and is terminated only when the caller asks for it [S5.59]', async () => {
   const { deps, terminated } = setup();
-  expect(await remainsOf(deps, closed, false)).toContain('id/s1');
+  expect(await inspectRunLeftovers(deps, closed, false)).toContain('id/s1');
   expect(terminated).toEqual([]);
-  expect(await remainsOf(deps, closed, true)).toContain('id/s1');
+  expect(await inspectRunLeftovers(deps, closed, true)).toContain('id/s1');
   expect(terminated).toEqual(['id/s1']);
-  expect(await remainsOf(deps, closed, false)).toBeUndefined();
+  expect(await inspectRunLeftovers(deps, closed, false)).toBeUndefined();
 });
 
 it('a run that completed normally, or that Temporal no longer has, leaves nothing behind', async () => {
   const { deps } = setup();
-  expect(await remainsOf(deps, { ...closed, state: 'Completed' }, true)).toBeUndefined();
+  expect(await inspectRunLeftovers(deps, { ...closed, state: 'Completed' }, true)).toBeUndefined();
   const forgotten = { ...deps, runs: { ...deps.runs, input: () => Promise.resolve(undefined) } };
-  expect(await remainsOf(forgotten, closed, true)).toBeUndefined();
+  expect(await inspectRunLeftovers(forgotten, closed, true)).toBeUndefined();
 });

@@ -3,19 +3,19 @@
  * it.
  */
 import type { RunDescription, Runs } from '../../../client/runs/runs.js';
-import { fieldsOfRun } from '../log-fields.js';
-import { endStages } from '../status/end-stages.js';
+import { planRunLogFields } from '../log-fields.js';
+import { endOrphanedStages } from '../status/end-stages.js';
 import type { DrDeps } from '../types.js';
 
-export type RemainsDeps = Pick<DrDeps, 'runs' | 'cluster' | 'sealer' | 'settings' | 'log'>;
+export type RunLeftoversDeps = Pick<DrDeps, 'runs' | 'cluster' | 'sealer' | 'settings' | 'log'>;
 
 /**
  * Describes the parts of an externally ended run that may still be active. Returns undefined if there are none.
  *
  * @param isActing whether to also terminate and settle them. If false, they are only inspected.
  */
-export async function remainsOf(
-  deps: RemainsDeps,
+export async function inspectRunLeftovers(
+  deps: RunLeftoversDeps,
   run: RunDescription,
   isActing: boolean,
 ): Promise<string | undefined> {
@@ -26,19 +26,19 @@ export async function remainsOf(
   // The progress of each stage is no longer known, so all stages are checked.
   const names = input.undoStatuses?.map(({ name }) => name) ?? input.stages.map(({ name }) => name);
   const stages = names.map((name) => ({ name, phase: 'Running' }));
-  const runs = isActing ? deps.runs : lookingOnly(deps.runs);
+  const runs = isActing ? deps.runs : readOnlyRuns(deps.runs);
   const { cluster, log, sealer } = deps;
   const { bounds, taskWaitMs } = deps.settings;
-  const found = await endStages(
+  const found = await endOrphanedStages(
     { runs, cluster, log, sealer, bounds, taskWaitMs },
     run,
-    { operation: input.run.operation, stages, fields: fieldsOfRun(input.run) },
+    { operation: input.run.operation, stages, fields: planRunLogFields(input.run) },
     Date.now(),
   );
   return found.kind === 'acting' ? found.message : undefined;
 }
 
-const lookingOnly = (runs: Runs): Runs => ({
+const readOnlyRuns = (runs: Runs): Runs => ({
   ...runs,
   terminate: () => Promise.resolve('notRunning'),
   settlements: { ...runs.settlements, start: () => Promise.resolve() },

@@ -1,7 +1,7 @@
 import type { Cacheable } from '../../../kube/informer.js';
 import type { StatusWriter } from '../../core/status-writer.js';
 import type { CachedExecution } from '../types.js';
-import { endedBetween } from './ended-between.js';
+import { findCompletedItems } from './ended-between.js';
 import type { PlanMetrics } from './plan-metrics.js';
 
 /**
@@ -9,7 +9,10 @@ import type { PlanMetrics } from './plan-metrics.js';
  * Each write is conditional on the resourceVersion that it was computed from, so each completion is counted once across
  * all replicas and retries.
  */
-export function countingWriter(writer: StatusWriter, metrics: Pick<PlanMetrics, 'ended'>): StatusWriter {
+export function withCompletionMetrics(
+  writer: StatusWriter,
+  metrics: Pick<PlanMetrics, 'ended'>,
+): StatusWriter {
   return {
     metadata: (informer, ref, project, options) => writer.metadata(informer, ref, project, options),
     async status(informer, ref, project, options) {
@@ -26,7 +29,7 @@ export function countingWriter(writer: StatusWriter, metrics: Pick<PlanMetrics, 
       );
       if (result.kind === 'written') {
         const { spec, status } = result.object as unknown as CachedExecution;
-        metrics.ended(spec.operationType, endedBetween(before, status));
+        metrics.ended(spec.operationType, findCompletedItems(before, status));
       }
       return result;
     },

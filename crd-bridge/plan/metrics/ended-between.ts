@@ -7,18 +7,18 @@ import type {
 } from '../../../api/plan/types.js';
 
 /** A finished run, stage or action. */
-export interface Ended {
+export interface CompletedItem {
   phase: string;
   /** Duration from start to completion. Absent if the item never started or a timestamp is missing. */
   seconds?: number;
 }
 
 /** The items that finished between two statuses of an execution. */
-export interface EndedBetween {
+export interface CompletedItems {
   /** `phase` is `NotStarted` if the execution had no run. */
-  run?: Ended;
-  stages: Ended[];
-  actions: (Ended & { type: string })[];
+  run?: CompletedItem;
+  stages: CompletedItem[];
+  actions: (CompletedItem & { type: string })[];
 }
 
 type Status = DRPlanExecutionStatus | undefined;
@@ -27,40 +27,47 @@ type Status = DRPlanExecutionStatus | undefined;
  * Finds the items that finished between two statuses of an execution. An action that is retried in a later round counts
  * once per round.
  */
-export function endedBetween(before: Status, after: Status): EndedBetween {
-  const ended: EndedBetween = { stages: [], actions: [] };
-  const isOver = isTerminalExecution(after?.phase) && !isTerminalExecution(before?.phase);
-  if (isOver && after !== undefined) {
-    ended.run = endOf({ ...after, phase: after.temporal === undefined ? 'NotStarted' : phaseOf(after) });
+export function findCompletedItems(before: Status, after: Status): CompletedItems {
+  const ended: CompletedItems = { stages: [], actions: [] };
+  const hasJustEnded = isTerminalExecution(after?.phase) && !isTerminalExecution(before?.phase);
+  if (hasJustEnded && after !== undefined) {
+    ended.run = toCompletedItem({
+      ...after,
+      phase: after.temporal === undefined ? 'NotStarted' : normalizePhase(after),
+    });
   }
   after?.stageStatuses?.forEach((stage, index) => {
-    const was = before?.stageStatuses?.[index];
+    const previous = before?.stageStatuses?.[index];
     // A finished stage no longer changes, and most stages of a large run are finished.
-    if (was !== undefined && isTerminalItem(was.phase)) return;
-    if (isTerminalItem(stage.phase)) ended.stages.push(endOf(stage));
-    collectActions(ended, was, stage);
+    if (previous !== undefined && isTerminalItem(previous.phase)) return;
+    if (isTerminalItem(stage.phase)) ended.stages.push(toCompletedItem(stage));
+    collectActions(ended, previous, stage);
   });
   return ended;
 }
 
-function collectActions(ended: EndedBetween, was: StageStatus | undefined, stage: StageStatus): void {
+function collectActions(ended: CompletedItems, previous: StageStatus | undefined, stage: StageStatus): void {
   stage.workflowExecutions?.forEach((workflow, index) => {
-    const known: WorkflowExecutionStatus | undefined = was?.workflowExecutions?.[index];
-    workflow.actionStatuses?.forEach((action, place) => {
-      if (isTerminalItem(action.phase) && !isSameEnd(known?.actionStatuses?.[place], action))
-        ended.actions.push({ ...endOf(action), type: action.type ?? 'unknown' });
+    const known: WorkflowExecutionStatus | undefined = previous?.workflowExecutions?.[index];
+    workflow.actionStatuses?.forEach((action, actionIndex) => {
+      if (isTerminalItem(action.phase) && !isSameEnd(known?.actionStatuses?.[actionIndex], action))
+        ended.actions.push({ ...toCompletedItem(action), type: action.type ?? 'unknown' });
     });
   });
 }
 
-const isSameEnd = (was: ActionStatus | undefined, action: ActionStatus): boolean =>
-  was !== undefined && isTerminalItem(was.phase) && was.round === action.round;
+const isSameEnd = (previous: ActionStatus | undefined, action: ActionStatus): boolean =>
+  previous !== undefined && isTerminalItem(previous.phase) && previous.round === action.round;
 
 /** bcs-drplan-controller writes `Canceled` where Drover writes `Cancelled`. */
-const phaseOf = ({ phase }: DRPlanExecutionStatus): string =>
+const normalizePhase = ({ phase }: DRPlanExecutionStatus): string =>
   phase === 'Canceled' ? 'Cancelled' : (phase ?? 'unknown');
 
-function endOf(item: { phase: string; startTime?: string; completionTime?: string }): Ended {
+function toCompletedItem(item: {
+  phase: string;
+  startTime?: string;
+  completionTime?: string;
+}): CompletedItem {
   const seconds = (Date.parse(item.completionTime ?? '') - Date.parse(item.startTime ?? '')) / 1000;
   return { phase: item.phase, ...(seconds >= 0 && { seconds }) };
 }

@@ -4,12 +4,12 @@ import { isActionType } from '../../../api/plan/actions/table.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import type { Informer } from '../../../kube/informer.js';
 import { findCondition } from '../../core/conditions.js';
-import { TROUBLES } from '../../core/trouble.js';
-import { holds } from '../lock/plan-state.js';
+import { TRANSIENT_PROBLEM_REASONS } from '../../core/trouble.js';
+import { isPlanLockHeldBy } from '../lock/plan-state.js';
 import type { CachedExecution } from '../types.js';
 
 /** The states reported for unfinished executions. */
-export const STANDINGS = [
+export const LIVE_RUN_STATES = [
   'Pending',
   'Running',
   'AwaitingApproval',
@@ -18,14 +18,14 @@ export const STANDINGS = [
   'Stalled',
 ] as const;
 /**
- * One of {@link STANDINGS}. The last four also have an active run. `Stalled` means that the run cannot progress and is
+ * One of {@link LIVE_RUN_STATES}. The last four also have an active run. `Stalled` means that the run cannot progress and is
  * not waiting for a user.
  */
-export type Standing = (typeof STANDINGS)[number];
+export type LiveRunState = (typeof LIVE_RUN_STATES)[number];
 
 /** Known stall reasons. Any other reason is counted as `Other` to bound the label's cardinality. */
-export const STALLS: ReadonlySet<string> = new Set([
-  ...TROUBLES,
+export const STALL_REASONS: ReadonlySet<string> = new Set([
+  ...TRANSIENT_PROBLEM_REASONS,
   'NoWorker',
   'NoSiteWorker',
   'WorkersBusy',
@@ -39,8 +39,8 @@ export const STALLS: ReadonlySet<string> = new Set([
 ]);
 
 /** Counts of unfinished executions. */
-export interface LiveRuns {
-  standings: Map<Standing, number>;
+export interface LiveRunCounts {
+  states: Map<LiveRunState, number>;
   /** Stalled executions by the reason of their Progressing condition. A pause does not count as a stall. */
   stalls: Map<string, number>;
   /** Running actions by type. */
@@ -51,7 +51,7 @@ export interface LiveRuns {
  * Tracks the unfinished executions in a cache, so that a scrape never iterates over the finished ones, which can number
  * 100,000.
  */
-export function watchLive(
+export function trackLiveExecutions(
   executions: Pick<Informer<CachedExecution>, 'onChange'>,
 ): () => Iterable<CachedExecution> {
   const live = new Map<string, CachedExecution>();
@@ -63,24 +63,24 @@ export function watchLive(
   return () => live.values();
 }
 
-export function countLive(live: Iterable<CachedExecution>): LiveRuns {
-  const counted: LiveRuns = { standings: new Map(), stalls: new Map(), running: new Map() };
-  for (const standing of STANDINGS) counted.standings.set(standing, 0);
+export function countLiveExecutions(live: Iterable<CachedExecution>): LiveRunCounts {
+  const counted: LiveRunCounts = { states: new Map(), stalls: new Map(), running: new Map() };
+  for (const standing of LIVE_RUN_STATES) counted.states.set(standing, 0);
   for (const execution of live) {
     const types = runningTypes(execution);
-    for (const type of types) add(counted.running, isActionType(type) ? type : 'unknown');
-    const stall = stallOf(execution);
-    if (stall !== undefined) add(counted.stalls, stall);
-    add(counted.standings, standingOf(execution, types, stall));
+    for (const type of types) increment(counted.running, isActionType(type) ? type : 'unknown');
+    const stall = findStallReason(execution);
+    if (stall !== undefined) increment(counted.stalls, stall);
+    increment(counted.states, classifyExecution(execution, types, stall));
   }
   return counted;
 }
 
-function standingOf(
+function classifyExecution(
   { status }: CachedExecution,
   types: readonly (string | undefined)[],
   stall: string | undefined,
-): Standing {
+): LiveRunState {
   if (status?.temporal === undefined) return 'Pending';
   if (stall !== undefined) return 'Stalled';
   const reason = findCondition(status.conditions, 'Progressing')?.reason;
@@ -89,10 +89,10 @@ function standingOf(
   return types.includes('Approval') ? 'AwaitingApproval' : 'Running';
 }
 
-function stallOf({ status }: CachedExecution): string | undefined {
+function findStallReason({ status }: CachedExecution): string | undefined {
   const progressing = findCondition(status?.conditions, 'Progressing');
   if (progressing?.status !== 'False' || progressing.reason === 'Paused') return undefined;
-  return STALLS.has(progressing.reason) ? progressing.reason : 'Other';
+  return STALL_REASONS.has(progressing.reason) ? progressing.reason : 'Other';
 }
 
 const runningTypes = ({ status }: CachedExecution): (string | undefined)[] =>
@@ -125,19 +125,19 @@ export function countPlans(
   };
   for (const { metadata, status } of plans) {
     const phase = status?.phase ?? '';
-    add(counted.phases, counted.phases.has(phase) ? phase : 'Unchecked');
+    increment(counted.phases, counted.phases.has(phase) ? phase : 'Unchecked');
     const holder = status?.currentExecution;
     if (holder === undefined) continue;
     const found = executions.get(metadata.namespace, holder.name);
     const isHeld =
       found !== undefined &&
-      holds(holder, { name: found.metadata.name, uid: found.metadata.uid ?? '' }) &&
+      isPlanLockHeldBy(holder, { name: found.metadata.name, uid: found.metadata.uid ?? '' }) &&
       !isTerminalExecution(found.status?.phase);
-    add(counted.held, isHeld ? 'run' : 'nobody');
+    increment(counted.held, isHeld ? 'run' : 'nobody');
   }
   return counted;
 }
 
-const add = <K>(counts: Map<K, number>, key: K): void => {
+const increment = <K>(counts: Map<K, number>, key: K): void => {
   counts.set(key, (counts.get(key) ?? 0) + 1);
 };

@@ -4,7 +4,7 @@ import type { DRPlan, DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { Change, Informer } from '../../../kube/informer.js';
 import type { StatusWriter } from '../../core/status-writer.js';
 import type { CachedExecution } from '../types.js';
-import { countingWriter } from './counting-writer.js';
+import { withCompletionMetrics } from './counting-writer.js';
 import { countPlans } from './live-runs.js';
 import { createPlanMetrics } from './plan-metrics.js';
 
@@ -21,7 +21,7 @@ const run = (status: DRPlanExecutionStatus = {}): DRPlanExecutionStatus => ({
   temporal: { workflowId: 'w' },
   ...status,
 });
-const acting = (...types: string[]): DRPlanExecutionStatus => ({
+const withRunningActions = (...types: string[]): DRPlanExecutionStatus => ({
   stageStatuses: [
     {
       name: 's',
@@ -37,7 +37,7 @@ const acting = (...types: string[]): DRPlanExecutionStatus => ({
   ],
 });
 
-function cacheOf<T extends CachedExecution | DRPlan>() {
+function createFakeCache<T extends CachedExecution | DRPlan>() {
   const objects = new Map<string, T>();
   const handlers: ((change: Change<T>) => void)[] = [];
   const emit = (change: Change<T>): void => {
@@ -78,13 +78,13 @@ const plan = (name: string, holder?: string): DRPlan => ({
 describe('execution and plan metrics', () => {
   it('count unfinished executions by phase, and do not count those waiting for a user as stalled', async () => {
     const registry = new Registry();
-    const [executions, plans] = [cacheOf<CachedExecution>(), cacheOf<DRPlan>()];
+    const [executions, plans] = [createFakeCache<CachedExecution>(), createFakeCache<DRPlan>()];
     createPlanMetrics(registry).watch({ executions: executions.informer, plans: plans.informer });
     const all = [
       execution('new'),
       execution('waits', { phase: 'Pending', conditions: progressing('False', 'WaitingForTurn') }),
-      execution('runs', run(acting('HTTP', 'Wait'))),
-      execution('asks', run(acting('Approval'))),
+      execution('runs', run(withRunningActions('HTTP', 'Wait'))),
+      execution('asks', run(withRunningActions('Approval'))),
       execution('paused', run({ conditions: progressing('False', 'Paused') })),
       execution('stuck', run({ conditions: progressing('False', 'NoWorker') })),
       execution('odd', run({ conditions: progressing('False', 'SomethingNew') })),
@@ -117,7 +117,7 @@ describe('execution and plan metrics', () => {
   });
 
   it('count plans by phase and by lock holder', () => {
-    const executions = cacheOf<CachedExecution>();
+    const executions = createFakeCache<CachedExecution>();
     executions.set(execution('live', run()));
     executions.set(execution('over', { phase: 'Failed' }));
     executions.set({ ...execution('again', run()), metadata: { name: 'again', uid: 'another' } });
@@ -139,7 +139,7 @@ describe('execution and plan metrics', () => {
 
 it('counts a completion when its status is written, and not when the write is skipped', async () => {
   const registry = new Registry();
-  const before = execution('e', run(acting('HTTP')));
+  const before = execution('e', run(withRunningActions('HTTP')));
   const ended: DRPlanExecutionStatus = {
     ...run(),
     phase: 'Succeeded',
@@ -147,7 +147,7 @@ it('counts a completion when its status is written, and not when the write is sk
     completionTime: '2026-11-29T10:00:20Z',
   };
   let kind: 'written' | 'unchanged' = 'written';
-  const writer = countingWriter(
+  const writer = withCompletionMetrics(
     {
       status: (_: unknown, __: unknown, project: (object: CachedExecution) => object | undefined) =>
         Promise.resolve({ kind, object: { ...before, status: project(before) } }),

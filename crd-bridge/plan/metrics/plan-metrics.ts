@@ -5,14 +5,14 @@ import { isActionType } from '../../../api/plan/actions/table.js';
 import type { DRPlan, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import type { Informer } from '../../../kube/informer.js';
 import { createHistogram } from '../../../runtime/histogram.js';
-import { readGauge } from '../../core/read-gauge.js';
+import { createCallbackGauge } from '../../core/read-gauge.js';
 import type { CachedExecution } from '../types.js';
-import type { EndedBetween } from './ended-between.js';
-import { countLive, countPlans, watchLive } from './live-runs.js';
+import type { CompletedItems } from './ended-between.js';
+import { countLiveExecutions, countPlans, trackLiveExecutions } from './live-runs.js';
 
 export interface PlanMetrics {
   /** Records the items that finished in a status write. */
-  ended: (operation: DRPlanExecutionSpec['operationType'], ended: EndedBetween) => void;
+  ended: (operation: DRPlanExecutionSpec['operationType'], ended: CompletedItems) => void;
   retention: RetentionMetrics;
   /** Registers gauges that are computed from the caches on each scrape. */
   watch: (caches: { executions: Informer<CachedExecution>; plans: Informer<DRPlan> }) => void;
@@ -39,7 +39,7 @@ function endedMetrics(registry: Registry): PlanMetrics['ended'] {
   const registers = [registry];
   const counter = <L extends string>(name: string, help: string, labelNames: readonly L[]): Counter<L> =>
     new Counter({ name, help, labelNames, registers });
-  const times = <L extends string>(
+  const histogram = <L extends string>(
     name: string,
     help: string,
     { labelNames, buckets }: { labelNames: readonly L[]; buckets: number[] },
@@ -50,7 +50,7 @@ function endedMetrics(registry: Registry): PlanMetrics['ended'] {
     'Finished executions by operation and outcome (Succeeded, Failed, Cancelled, or NotStarted if there was no run).',
     ['operation', 'outcome'],
   );
-  const runTime = times('drover_bridge_run_seconds', 'Duration of a run from start to completion.', {
+  const runTime = histogram('drover_bridge_run_seconds', 'Duration of a run from start to completion.', {
     labelNames: ['operation', 'outcome'],
     buckets: RUN_BUCKETS,
   });
@@ -59,16 +59,20 @@ function endedMetrics(registry: Registry): PlanMetrics['ended'] {
     'Finished stages by operation and phase (Succeeded, Failed, Skipped).',
     ['operation', 'phase'],
   );
-  const stageTime = times('drover_bridge_stage_seconds', 'Duration of a stage from start to completion.', {
-    labelNames: ['operation', 'phase'],
-    buckets: RUN_BUCKETS,
-  });
+  const stageTime = histogram(
+    'drover_bridge_stage_seconds',
+    'Duration of a stage from start to completion.',
+    {
+      labelNames: ['operation', 'phase'],
+      buckets: RUN_BUCKETS,
+    },
+  );
   const actions = counter(
     'drover_bridge_actions_ended_total',
     'Finished actions by type and phase (Succeeded, Failed, Skipped). An action that a user retries counts once per round.',
     ['type', 'phase'],
   );
-  const actionTime = times(
+  const actionTime = histogram(
     'drover_bridge_action_seconds',
     'Duration of an action from start to completion, including all attempts and waits, by type.',
     { labelNames: ['type'], buckets: ACTION_BUCKETS },
@@ -121,45 +125,45 @@ function retentionMetrics(registry: Registry): RetentionMetrics {
 
 /** All replicas see the same objects, so each reports the total. Aggregate with max, not sum. */
 function stateMetrics(registry: Registry): PlanMetrics['watch'] {
-  const runs = readGauge(registry, {
+  const runs = createCallbackGauge(registry, {
     name: 'drover_bridge_runs',
     help: 'Unfinished executions by phase: Pending, Running, AwaitingApproval, Paused, Cancelling, or Stalled if the run cannot progress. Each replica reports the total.',
     labelNames: ['phase'],
   });
-  const stalled = readGauge(registry, {
+  const stalled = createCallbackGauge(registry, {
     name: 'drover_bridge_runs_stalled',
     help: 'Executions that cannot progress or start, by reason of the Progressing condition. Excludes those waiting for a user. Each replica reports the total.',
     labelNames: ['reason'],
   });
-  const running = readGauge(registry, {
+  const running = createCallbackGauge(registry, {
     name: 'drover_bridge_actions_running',
     help: 'Running actions by type. Wait waits for an object, Approval for a user, Plan for another run. Each replica reports the total.',
     labelNames: ['type'],
   });
-  const plans = readGauge(registry, {
+  const plans = createCallbackGauge(registry, {
     name: 'drover_bridge_plans',
     help: 'Plans by phase (Ready, Executed, Invalid, or Unchecked if not reconciled yet). Each replica reports the total.',
     labelNames: ['phase'],
   });
-  const held = readGauge(registry, {
+  const held = createCallbackGauge(registry, {
     name: 'drover_bridge_plans_held',
     help: 'Locked plans, on which no other execution can start, by holder: an active execution (run), or a finished or deleted one (nobody). Each replica reports the total.',
     labelNames: ['by'],
   });
   return (caches) => {
-    const live = watchLive(caches.executions);
-    const counted = memo(() => countLive(live()));
-    runs.add(() => [...counted().standings].map(([phase, count]) => [{ phase }, count] as const));
+    const live = trackLiveExecutions(caches.executions);
+    const counted = memoizePerScrape(() => countLiveExecutions(live()));
+    runs.add(() => [...counted().states].map(([phase, count]) => [{ phase }, count] as const));
     stalled.add(() => [...counted().stalls].map(([reason, count]) => [{ reason }, count] as const));
     running.add(() => [...counted().running].map(([type, count]) => [{ type }, count] as const));
-    const planCounts = memo(() => countPlans(caches.plans.list(), caches.executions));
+    const planCounts = memoizePerScrape(() => countPlans(caches.plans.list(), caches.executions));
     plans.add(() => [...planCounts().phases].map(([phase, count]) => [{ phase }, count] as const));
     held.add(() => [...planCounts().held].map(([by, count]) => [{ by }, count] as const));
   };
 }
 
 /** Memoizes a computation so that all gauges of one scrape share it. */
-function memo<T>(read: () => T): () => T {
+function memoizePerScrape<T>(read: () => T): () => T {
   let known: { value: T } | undefined;
   return () => {
     if (known === undefined) {

@@ -8,76 +8,85 @@ import type { Action, DRPlanExecution, DRPlanExecutionSpec } from '../../../api/
 import { checkName } from '../../../api/plan/validate/names.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { NestedRef, NestedState, NestedTask } from '../../../workflows/plan/contract-bridge.js';
-import { isOurs, nameTaken, nestingOf } from './objects.js';
+import { isNestedExecutionOf, executionNameTaken, buildNesting } from './objects.js';
 import type { NestedObjects } from './objects.js';
-import { executed, failed, waiting } from './outcome.js';
+import { nestedExecuteOutcome, nestedFailedState, nestedWaitingState } from './outcome.js';
 
 /**
  * Advances the Execute of a nested plan by one step: creates its execution, reports that it is still running, or
  * reports its outcome.
  */
-export async function lookAtExecute(
+export async function pollNestedExecute(
   objects: NestedObjects,
-  look: NestedTask,
+  request: NestedTask,
   action: Action,
   scope: RenderScope,
 ): Promise<NestedState> {
-  const { task, known } = look;
-  const how = stopOf(look);
-  const { stop } = how;
+  const { task, known } = request;
+  const stopOptions = readStopOptions(request);
+  const { stop } = stopOptions;
   const { run } = task;
   const key = idempotencyKey({ uid: run.uid, at: task.at, direction: task.direction, round: task.round });
   const name = nestedExecutionName({ executionName: run.name, actionName: task.name, key });
   const found = await objects.find(run, name);
-  if (found !== undefined && isOurs(found, run, key)) return follow(objects, run, found, how);
-  if (known?.uid !== undefined) return gone(objects, run, { ...known, uid: known.uid }, how);
-  if (found !== undefined) return failed(nameTaken(name));
+  if (found !== undefined && isNestedExecutionOf(found, run, key))
+    return followExecution(objects, run, found, stopOptions);
+  if (known?.uid !== undefined)
+    return handleDeletedExecution(objects, run, { ...known, uid: known.uid }, stopOptions);
+  if (found !== undefined) return nestedFailedState(executionNameTaken(name));
 
-  const spec = specOf(action, scope, task);
-  const uid = await objects.remembered(run, spec.planRef, name);
+  const spec = buildExecutionSpec(action, scope, task);
+  const uid = await objects.findUidInHistory(run, spec.planRef, name);
   // A lost attempt created the execution, and it has since been deleted. An action never runs its plan twice.
-  if (uid !== undefined) return gone(objects, run, { name, uid, plan: spec.planRef, phase: 'Unknown' }, how);
-  if (stop) return failed({ reason: 'Cancelled', message: 'no execution was created' });
-  const refusal = checkRequest(run, spec) ?? checkNesting(task, spec.planRef);
-  if (refusal !== undefined) return failed(refusal);
+  if (uid !== undefined)
+    return handleDeletedExecution(
+      objects,
+      run,
+      { name, uid, plan: spec.planRef, phase: 'Unknown' },
+      stopOptions,
+    );
+  if (stop) return nestedFailedState({ reason: 'Cancelled', message: 'no execution was created' });
+  const refusal = checkPlanName(run, spec) ?? checkNesting(task, spec.planRef);
+  if (refusal !== undefined) return nestedFailedState(refusal);
   const parent = await objects.find(run, run.name);
   const rerun = action.plan?.rerun ?? parent?.spec.rerun;
-  const made = await objects.create(task, {
+  const created = await objects.create(task, {
     name,
     key,
     spec: { ...spec, ...(rerun !== undefined && run.operation === 'Execute' && { rerun }) },
   });
-  return 'reason' in made ? failed(made) : waiting(made);
+  return 'reason' in created ? nestedFailedState(created) : nestedWaitingState(created);
 }
 
 /** Whether a poll should cancel the nested execution, and whether it should also abort a rollback in progress. */
-type Stop = ReturnType<typeof stopOf>;
-const stopOf = ({ stop, force }: NestedTask): { stop: boolean; force: boolean } => ({
+type StopOptions = ReturnType<typeof readStopOptions>;
+const readStopOptions = ({ stop, force }: NestedTask): { stop: boolean; force: boolean } => ({
   stop: stop === true,
   force: stop === true && force === true,
 });
 
 /** Cancels the execution if requested, and reports its state. */
-async function follow(
+async function followExecution(
   objects: NestedObjects,
   run: RunIdentity,
   execution: DRPlanExecution,
-  { stop, force }: Stop,
+  { stop, force }: StopOptions,
 ): Promise<NestedState> {
-  if (isTerminalExecution(execution.status?.phase)) return { kind: 'ended', outcome: executed(execution) };
+  if (isTerminalExecution(execution.status?.phase))
+    return { kind: 'ended', outcome: nestedExecuteOutcome(execution) };
   if (stop) await objects.cancel(run, execution, { force });
-  return waiting(execution);
+  return nestedWaitingState(execution);
 }
 
 /** Handles a deleted execution. Deletion cancels the run, and its effects can only be checked manually. */
-async function gone(
+async function handleDeletedExecution(
   objects: NestedObjects,
   run: RunIdentity,
   ref: NestedRef & { uid: string },
-  how: Stop,
+  stopOptions: StopOptions,
 ): Promise<NestedState> {
   const what = `execution "${ref.name}" of plan "${ref.plan}" was deleted`;
-  if (await objects.isOpen(run, ref, how)) {
+  if (await objects.isOpen(run, ref, stopOptions)) {
     return {
       kind: 'waiting',
       ref: { ...ref, phase: 'Deleted' },
@@ -85,10 +94,14 @@ async function gone(
     };
   }
   const message = `${what} before it finished, which cancelled its run; its changes cannot be undone automatically: check the plan's history and the systems that the plan acts on`;
-  return failed({ reason: 'ExecutionDeleted', message }, 'Unknown', { ...ref, phase: 'Deleted' });
+  return nestedFailedState({ reason: 'ExecutionDeleted', message }, 'Unknown', { ...ref, phase: 'Deleted' });
 }
 
-function specOf(action: Action, scope: RenderScope, task: NestedTask['task']): DRPlanExecutionSpec {
+function buildExecutionSpec(
+  action: Action,
+  scope: RenderScope,
+  task: NestedTask['task'],
+): DRPlanExecutionSpec {
   const { name = '', params = [], runMode } = action.plan ?? {};
   return {
     planRef: renderString(name, scope),
@@ -111,7 +124,7 @@ function modeOf({ run, direction }: NestedTask['task']): Pick<DRPlanExecutionSpe
   return mode === undefined ? {} : { mode };
 }
 
-function checkRequest(run: RunIdentity, { planRef }: DRPlanExecutionSpec): Refusal | undefined {
+function checkPlanName(run: RunIdentity, { planRef }: DRPlanExecutionSpec): Refusal | undefined {
   const [problem] = checkName(planRef, 'plan.name', 'subdomain');
   if (planRef !== '' && problem === undefined) return undefined;
   return {
@@ -124,7 +137,7 @@ function checkRequest(run: RunIdentity, { planRef }: DRPlanExecutionSpec): Refus
  * The final check for depth and cycles. Parameters can select a different plan than the one that plan validation saw.
  */
 function checkNesting(task: NestedTask['task'], plan: string): Refusal | undefined {
-  const { plans } = nestingOf(task);
+  const { plans } = buildNesting(task);
   if (plans.includes(plan)) {
     return {
       reason: 'PlanCycle',

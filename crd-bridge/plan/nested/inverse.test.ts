@@ -4,7 +4,7 @@ import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
 import type { NestedState, NestedTask } from '../../../workflows/plan/contract-bridge.js';
-import { lookAtInverse } from './inverse.js';
+import { pollNestedUndo } from './inverse.js';
 import type { NestedObjects } from './objects.js';
 
 const AT = { stage: 0, workflow: 0, action: 0 };
@@ -57,8 +57,8 @@ const DONE: Partial<DRPlanExecutionStatus> = {
 };
 
 /** Polls the undo once, in a cluster that holds the given executions. */
-async function look(
-  there: DRPlanExecution[],
+async function poll(
+  existing: DRPlanExecution[],
   {
     forward = {},
     ...more
@@ -66,18 +66,18 @@ async function look(
 ): Promise<{ state: NestedState; did: string[] }> {
   const did: string[] = [];
   const objects: NestedObjects = {
-    find: (_, name) => Promise.resolve(there.find(({ metadata }) => metadata.name === name)),
+    find: (_, name) => Promise.resolve(existing.find(({ metadata }) => metadata.name === name)),
     create: (_, { name, spec }) => {
       did.push(`create ${spec.operationType} of ${spec.revertExecutionRef ?? ''} by ${spec.runMode ?? ''}`);
-      const made = { metadata: { name, namespace: 'ns', uid: 'made' }, spec };
-      return Promise.resolve(made as DRPlanExecution);
+      const created = { metadata: { name, namespace: 'ns', uid: 'made' }, spec };
+      return Promise.resolve(created as DRPlanExecution);
     },
     cancel: (_, { metadata }, { force }) => {
       did.push(`cancel ${metadata.name}${force ? ' by force' : ''}`);
       return Promise.resolve();
     },
     isOpen: () => Promise.resolve(false),
-    remembered: () => Promise.resolve(undefined),
+    findUidInHistory: () => Promise.resolve(undefined),
   };
   const task = {
     run: { namespace: 'ns', ...REVERT, operation: 'Revert', target: TARGET, runMode: 'Emergency' },
@@ -87,7 +87,7 @@ async function look(
     round: 0,
     forward: { phase: 'Succeeded', round: 0, ...forward },
   } as unknown as ActionTask;
-  return { state: await lookAtInverse(objects, { task, ...more }), did };
+  return { state: await pollNestedUndo(objects, { task, ...more }), did };
 }
 
 const child = execution(TARGET, 'forward', DONE);
@@ -96,10 +96,10 @@ const recorded = (name: string) => ({ outputs: { planExecutionRef: { name } } })
 
 describe('the undo of a nested plan', () => {
   it('creates a Revert of the nested execution of the target, in the run mode of the parent, and waits for it', async () => {
-    const { state, did } = await look([child]);
+    const { state, did } = await poll([child]);
     expect(did).toEqual([`create Revert of ${child.metadata.name} by Emergency`]);
     expect(state).toMatchObject({ kind: 'waiting', ref: { name: named(REVERT, 'undo', 0).name } });
-    expect(await look([child, own({ phase: 'Running' })])).toMatchObject({
+    expect(await poll([child, own({ phase: 'Running' })])).toMatchObject({
       state: { kind: 'waiting', ref: { phase: 'Running' } },
       did: [],
     });
@@ -107,7 +107,7 @@ describe('the undo of a nested plan', () => {
 
   it('succeeds when its Revert succeeds', async () => {
     const revert = own({ phase: 'Succeeded' });
-    expect((await look([child, revert])).state).toMatchObject({
+    expect((await poll([child, revert])).state).toMatchObject({
       kind: 'ended',
       outcome: { phase: 'Succeeded', outputs: { planExecutionRef: { name: revert.metadata.name } } },
     });
@@ -115,11 +115,11 @@ describe('the undo of a nested plan', () => {
 
   it('cancels a running execution before undoing it, by force if requested', async () => {
     const running = execution(TARGET, 'forward', { ...DONE, phase: 'Running' });
-    expect(await look([running])).toMatchObject({
+    expect(await poll([running])).toMatchObject({
       state: { kind: 'waiting' },
       did: [`cancel ${running.metadata.name}`],
     });
-    expect((await look([running], { stop: true, force: true })).did).toEqual([
+    expect((await poll([running], { stop: true, force: true })).did).toEqual([
       `cancel ${running.metadata.name} by force`,
     ]);
   });
@@ -129,13 +129,13 @@ describe('the undo of a nested plan', () => {
       { type: 'FullyReverted', status: 'False', reason: 'Left', message: 'not undone: 0/0/1' },
     ];
     const partly = own({ phase: 'Succeeded', conditions: conditions as never });
-    const { state } = await look([child, partly]);
+    const { state } = await poll([child, partly]);
     expect(state).toMatchObject({ outcome: { phase: 'Skipped', reason: 'NotFullyReverted' } });
     expect(JSON.stringify(state)).toContain('not undone: 0/0/1');
   });
 
   it('fails when its Revert fails, and reports the cause and where to find details', async () => {
-    const { state } = await look([child, own({ phase: 'Failed', reason: 'UndoFailed', message: 'no way' })]);
+    const { state } = await poll([child, own({ phase: 'Failed', reason: 'UndoFailed', message: 'no way' })]);
     expect(state).toMatchObject({ outcome: { phase: 'Failed', reason: 'UndoFailed', effect: 'Unknown' } });
     expect(JSON.stringify(state)).toMatch(/ended Failed: UndoFailed: no way; see: drover describe/);
   });
@@ -143,40 +143,40 @@ describe('the undo of a nested plan', () => {
   it('treats an execution that was reverted separately as already undone', async () => {
     const by = execution(TARGET, 'forward', { ...DONE, revertedBy: { name: 'theirs', uid: 'x' } });
     const already = { kind: 'ended', outcome: { phase: 'Skipped', reason: 'AlreadyUndone' } };
-    expect(await look([by])).toMatchObject({ state: already, did: [] });
+    expect(await poll([by])).toMatchObject({ state: already, did: [] });
     const raced = own({ phase: 'Failed', reason: 'AlreadyReverted', message: 'by theirs' });
-    expect((await look([child, raced])).state).toMatchObject(already);
+    expect((await poll([child, raced])).state).toMatchObject(already);
   });
 
   it('does nothing if there is nothing to undo', async () => {
     const nothing = { kind: 'ended', outcome: { phase: 'Skipped', reason: 'NothingToUndo' } };
-    expect(await look([])).toMatchObject({ state: nothing, did: [] });
+    expect(await poll([])).toMatchObject({ state: nothing, did: [] });
     const idle = execution(TARGET, 'forward', { phase: 'Failed', stageStatuses: [] });
-    expect(await look([idle])).toMatchObject({ state: nothing, did: [] });
+    expect(await poll([idle])).toMatchObject({ state: nothing, did: [] });
     const raced = own({ phase: 'Failed', reason: 'NothingToUndo' });
-    expect((await look([child, raced])).state).toMatchObject(nothing);
+    expect((await poll([child, raced])).state).toMatchObject(nothing);
     // Actions that the execution's own rollback already undid do not count.
     const undone = execution(TARGET, 'forward', { ...DONE, phase: 'Failed', undone: ['0/0/0'] });
-    expect(await look([undone])).toMatchObject({ state: nothing, did: [] });
+    expect(await poll([undone])).toMatchObject({ state: nothing, did: [] });
   });
 
   it('reports that the execution no longer exists', async () => {
     const gone = { kind: 'ended', outcome: { phase: 'Skipped', reason: 'ExecutionGone' } };
-    expect((await look([], { forward: recorded(child.metadata.name) })).state).toMatchObject(gone);
-    expect((await look([], { forward: { effect: 'Done' } as never })).state).toMatchObject(gone);
+    expect((await poll([], { forward: recorded(child.metadata.name) })).state).toMatchObject(gone);
+    expect((await poll([], { forward: { effect: 'Done' } as never })).state).toMatchObject(gone);
   });
 
   it('undoes every round, newest first, including one that was not yet recorded', async () => {
     const [first, second] = [0, 1].map((round) => execution(TARGET, 'forward', DONE, { round }));
     if (first === undefined || second === undefined) throw new Error('no rounds');
-    expect((await look([first, second])).did).toEqual([
+    expect((await poll([first, second])).did).toEqual([
       `create Revert of ${second.metadata.name} by Emergency`,
     ]);
     const done = execution(REVERT, 'undo', { phase: 'Succeeded' }, { round: 1 });
-    expect((await look([first, second, done])).did).toEqual([
+    expect((await poll([first, second, done])).did).toEqual([
       `create Revert of ${first.metadata.name} by Emergency`,
     ]);
-    const both = await look([first, second, done, own({ phase: 'Succeeded' })]);
+    const both = await poll([first, second, done, own({ phase: 'Succeeded' })]);
     expect(both.state).toMatchObject({ outcome: { phase: 'Succeeded' } });
     expect(JSON.stringify(both.state)).toContain(second.metadata.name);
     expect(JSON.stringify(both.state)).toContain(first.metadata.name);
@@ -184,24 +184,24 @@ describe('the undo of a nested plan', () => {
 
   it('ignores an execution that has the expected name but a different owner', async () => {
     const theirs = execution(TARGET, 'forward', DONE, { owner: 'other' });
-    expect(await look([theirs])).toMatchObject({
+    expect(await poll([theirs])).toMatchObject({
       state: { outcome: { phase: 'Skipped', reason: 'NothingToUndo' } },
       did: [],
     });
     const taken = execution(REVERT, 'undo', { phase: 'Succeeded' }, { owner: 'other' });
-    expect(await look([child, taken])).toMatchObject({
+    expect(await poll([child, taken])).toMatchObject({
       state: { outcome: { phase: 'Failed', reason: 'NameTaken' } },
       did: [],
     });
   });
 
   it('creates nothing new when stopped, and cancels its Revert', async () => {
-    expect(await look([child], { stop: true })).toMatchObject({
+    expect(await poll([child], { stop: true })).toMatchObject({
       state: { outcome: { phase: 'Failed', reason: 'Cancelled' } },
       did: [],
     });
     const revert = own({ phase: 'Running' });
-    expect(await look([child, revert], { stop: true })).toMatchObject({
+    expect(await poll([child, revert], { stop: true })).toMatchObject({
       state: { kind: 'waiting' },
       did: [`cancel ${revert.metadata.name}`],
     });

@@ -6,12 +6,18 @@ import { undoneUid } from '../../../workflows/plan/contract.js';
 import type { NestedState, NestedTask } from '../../../workflows/plan/contract-bridge.js';
 import { findCondition } from '../../core/conditions.js';
 import type { CachedExecution } from '../types.js';
-import { isOurs, nameTaken } from './objects.js';
+import { isNestedExecutionOf, executionNameTaken } from './objects.js';
 import type { NestedObjects } from './objects.js';
-import { failed, lookAt, nameOf, nestedRef, waiting } from './outcome.js';
+import {
+  nestedFailedState,
+  describeCommandHint,
+  formatNestedExecution,
+  nestedExecutionRef,
+  nestedWaitingState,
+} from './outcome.js';
 
 /** The progress or result of undoing one nested execution. */
-type Undo =
+type UndoResult =
   /** The undo is still in progress, or has failed. */
   | { kind: 'state'; state: NestedState }
   | { kind: 'nothing' }
@@ -25,59 +31,67 @@ type Undo =
  * Advances the undo of a Plan action by one step. Each execution that the action created is reverted in turn, newest
  * first. There are several if a user retried the action.
  */
-export async function lookAtInverse(objects: NestedObjects, look: NestedTask): Promise<NestedState> {
-  const ends: Exclude<Undo, { kind: 'state' }>[] = [];
+export async function pollNestedUndo(objects: NestedObjects, request: NestedTask): Promise<NestedState> {
+  const results: Exclude<UndoResult, { kind: 'state' }>[] = [];
   // An action that was interrupted in a later round has not recorded that round.
-  for (let round = lastRound(look) + 1; round >= 0; round -= 1) {
-    const undo = await undoRound(objects, look, round);
+  for (let round = lastRound(request) + 1; round >= 0; round -= 1) {
+    const undo = await undoRound(objects, request, round);
     if (undo.kind === 'state') return undo.state;
-    ends.push(undo);
+    results.push(undo);
   }
-  return conclude(ends);
+  return combineUndoResults(results);
 }
 
 const lastRound = ({ task }: NestedTask): number => task.forward?.round ?? 0;
 
-async function undoRound(objects: NestedObjects, look: NestedTask, round: number): Promise<Undo> {
-  const { task, stop = false } = look;
-  const force = stop && look.force === true;
+async function undoRound(objects: NestedObjects, request: NestedTask, round: number): Promise<UndoResult> {
+  const { task, stop = false } = request;
+  const force = stop && request.force === true;
   const { run, at, forward } = task;
   const undone = run.target ?? { name: run.name, uid: run.uid };
   const key = idempotencyKey({ uid: undoneUid(run), at, direction: 'forward', round });
   const name = nestedExecutionName({ executionName: undone.name, actionName: task.name, key });
   const found = await objects.find(run, name);
-  const nested = found !== undefined && isOurs(found, { ...run, uid: undone.uid }, key) ? found : undefined;
+  const nested =
+    found !== undefined && isNestedExecutionOf(found, { ...run, uid: undone.uid }, key) ? found : undefined;
   if (nested === undefined) {
     // Earlier rounds that failed may never have created an execution.
     const recorded = forward?.outputs?.planExecutionRef?.name === name;
-    const lost = round === lastRound(look) && forward?.effect === 'Done' && forward.outputs === undefined;
+    const lost = round === lastRound(request) && forward?.effect === 'Done' && forward.outputs === undefined;
     if (!recorded && !lost) return { kind: 'nothing' };
     const message = `execution "${name}" no longer exists, so its changes cannot be undone automatically`;
     return { kind: 'gone', message };
   }
   if (!isTerminalExecution(nested.status?.phase)) {
     await objects.cancel(run, nested, { force });
-    return { kind: 'state', state: waiting(nested) };
+    return { kind: 'state', state: nestedWaitingState(nested) };
   }
-  const own = await findRevert(objects, look, round);
+  const own = await findRevert(objects, request, round);
   if (own.revert === undefined) {
     if (nested.status?.revertedBy !== undefined) {
       const by = nested.status.revertedBy.name;
-      return { kind: 'already', message: `${nameOf(nested)} was reverted by "${by}"` };
+      return { kind: 'already', message: `${formatNestedExecution(nested)} was reverted by "${by}"` };
     }
     if (!hasEffects(nested.status?.stageStatuses, nested.status?.undone)) return { kind: 'nothing' };
     if (stop) {
-      return { kind: 'state', state: failed({ reason: 'Cancelled', message: 'not undone' }, 'Unknown') };
+      return {
+        kind: 'state',
+        state: nestedFailedState({ reason: 'Cancelled', message: 'not undone' }, 'Unknown'),
+      };
     }
-    if (own.taken) return { kind: 'state', state: failed(nameTaken(own.name), 'Unknown') };
-    const made = await objects.create(task, { ...own, spec: revertOf(nested, look) });
-    return { kind: 'state', state: 'reason' in made ? failed(made, 'Unknown') : waiting(made) };
+    if (own.taken)
+      return { kind: 'state', state: nestedFailedState(executionNameTaken(own.name), 'Unknown') };
+    const created = await objects.create(task, { ...own, spec: buildRevertSpec(nested, request) });
+    return {
+      kind: 'state',
+      state: 'reason' in created ? nestedFailedState(created, 'Unknown') : nestedWaitingState(created),
+    };
   }
   if (!isTerminalExecution(own.revert.status?.phase)) {
     if (stop) await objects.cancel(run, own.revert, { force });
-    return { kind: 'state', state: waiting(own.revert) };
+    return { kind: 'state', state: nestedWaitingState(own.revert) };
   }
-  return judge(nested, own.revert);
+  return evaluateRevert(nested, own.revert);
 }
 
 async function findRevert(
@@ -90,10 +104,12 @@ async function findRevert(
   const name = nestedExecutionName({ executionName: run.name, actionName: task.name, key });
   const found = await objects.find(run, name);
   if (found === undefined) return { name, key, taken: false };
-  return isOurs(found, run, key) ? { name, key, revert: found, taken: false } : { name, key, taken: true };
+  return isNestedExecutionOf(found, run, key)
+    ? { name, key, revert: found, taken: false }
+    : { name, key, taken: true };
 }
 
-function revertOf(nested: DRPlanExecution, { task }: NestedTask): DRPlanExecutionSpec {
+function buildRevertSpec(nested: DRPlanExecution, { task }: NestedTask): DRPlanExecutionSpec {
   return {
     planRef: nested.spec.planRef,
     operationType: 'Revert',
@@ -103,25 +119,36 @@ function revertOf(nested: DRPlanExecution, { task }: NestedTask): DRPlanExecutio
 }
 
 /** Maps a finished Revert to the undo result for its target. */
-function judge(nested: DRPlanExecution, revert: DRPlanExecution): Undo {
+function evaluateRevert(nested: DRPlanExecution, revert: DRPlanExecution): UndoResult {
   const { phase, reason, message = '' } = revert.status ?? {};
   if (phase === 'Succeeded') {
     const full = findCondition(revert.status?.conditions, 'FullyReverted');
     return full?.status === 'False'
-      ? { kind: 'partly', message: `${nameOf(nested)} was partially reverted: ${full.message}` }
-      : { kind: 'undone', message: `${nameOf(nested)} was reverted by "${revert.metadata.name}"`, revert };
+      ? {
+          kind: 'partly',
+          message: `${formatNestedExecution(nested)} was partially reverted: ${full.message}`,
+        }
+      : {
+          kind: 'undone',
+          message: `${formatNestedExecution(nested)} was reverted by "${revert.metadata.name}"`,
+          revert,
+        };
   }
   // Another execution reverted the target before this Revert started.
   if (reason === 'AlreadyReverted') return { kind: 'already', message };
   if (reason === 'NothingToUndo') return { kind: 'nothing' };
-  const why = `reverting ${nameOf(nested)} by "${revert.metadata.name}" ended ${phase ?? ''}: ${reason ?? ''}: ${message}; ${lookAt(revert.metadata)}`;
-  const state = failed({ reason: 'UndoFailed', message: why }, 'Unknown', nestedRef(revert));
+  const why = `reverting ${formatNestedExecution(nested)} by "${revert.metadata.name}" ended ${phase ?? ''}: ${reason ?? ''}: ${message}; ${describeCommandHint(revert.metadata)}`;
+  const state = nestedFailedState(
+    { reason: 'UndoFailed', message: why },
+    'Unknown',
+    nestedExecutionRef(revert),
+  );
   return { kind: 'state', state };
 }
 
-function conclude(ends: readonly Exclude<Undo, { kind: 'state' }>[]): NestedState {
-  const messages = (kind: Undo['kind']): string[] =>
-    ends.flatMap((end) => (end.kind === kind && 'message' in end ? [end.message] : []));
+function combineUndoResults(results: readonly Exclude<UndoResult, { kind: 'state' }>[]): NestedState {
+  const messages = (kind: UndoResult['kind']): string[] =>
+    results.flatMap((end) => (end.kind === kind && 'message' in end ? [end.message] : []));
   const skipped = (reason: string, message: string): NestedState => ({
     kind: 'ended',
     outcome: { phase: 'Skipped', reason, message },
@@ -130,14 +157,14 @@ function conclude(ends: readonly Exclude<Undo, { kind: 'state' }>[]): NestedStat
   if (gone.length > 0) return skipped('ExecutionGone', gone.join('; '));
   const partly = messages('partly');
   if (partly.length > 0) return skipped('NotFullyReverted', partly.join('; '));
-  const last = ends.find((end) => end.kind === 'undone');
+  const last = results.find((end) => end.kind === 'undone');
   if (last !== undefined) {
     return {
       kind: 'ended',
       outcome: {
         phase: 'Succeeded',
         message: messages('undone').join('; '),
-        outputs: { planExecutionRef: nestedRef(last.revert) },
+        outputs: { planExecutionRef: nestedExecutionRef(last.revert) },
       },
     };
   }

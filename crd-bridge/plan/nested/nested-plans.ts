@@ -1,18 +1,18 @@
-import { actionInScope, judgeWhen } from '../../../api/plan/actions/action-scope.js';
+import { resolveActionScope, evaluateActionWhen } from '../../../api/plan/actions/action-scope.js';
 import { withNamedPhases } from '../../../api/plan/snapshot/named-phases.js';
 import { RenderError } from '../../../api/plan/template/render.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
 import type { BridgeActivities, NestedState } from '../../../workflows/plan/contract-bridge.js';
-import { lookAtExecute } from './execute.js';
-import { lookAtInverse } from './inverse.js';
+import { pollNestedExecute } from './execute.js';
+import { pollNestedUndo } from './inverse.js';
 import { createNestedObjects } from './objects.js';
 import type { NestedDeps } from './objects.js';
-import { failed } from './outcome.js';
-import { createRunObjects } from './run-objects.js';
-import { lookAtRun } from './run-execute.js';
-import { lookAtRunUndo } from './run-undo.js';
+import { nestedFailedState } from './outcome.js';
+import { createNestedRunObjects } from './run-objects.js';
+import { pollTerraformAction } from './run-execute.js';
+import { pollTerraformActionUndo } from './run-undo.js';
 
 /**
  * Creates the activity that runs nested plans and Terraform workspaces on behalf of a run. Each call reads the current
@@ -23,10 +23,10 @@ import { lookAtRunUndo } from './run-undo.js';
  */
 export function createNestedPlans(deps: NestedDeps): Pick<BridgeActivities, 'nestedPlan'> {
   const objects = createNestedObjects(deps);
-  const runs = createRunObjects(deps);
+  const runs = createNestedRunObjects(deps);
 
   /** Resolves the task's action body, and expands the phases that the task carries by position into phases by name. */
-  async function read(
+  async function resolveTask(
     task: ActionTask,
   ): Promise<{ body: ActionBody; task: ActionTask } | { unreadable: string }> {
     if (task.body !== undefined && task.packedPhases === undefined) return { body: task.body, task };
@@ -41,41 +41,44 @@ export function createNestedPlans(deps: NestedDeps): Pick<BridgeActivities, 'nes
   }
 
   return {
-    async nestedPlan(asked) {
-      const vouched = await deps.vouching.task(asked.task, { stop: asked.stop === true });
-      if ('reason' in vouched) return failed(vouched);
-      const found = await read(vouched.task);
+    async nestedPlan(input) {
+      const verified = await deps.verifier.task(input.task, { stop: input.stop === true });
+      if ('reason' in verified) return nestedFailedState(verified);
+      const found = await resolveTask(verified.task);
       if ('unreadable' in found)
-        return failed({ reason: 'SnapshotLost', message: found.unreadable }, 'Unknown');
+        return nestedFailedState({ reason: 'SnapshotLost', message: found.unreadable }, 'Unknown');
       const { task, body } = found;
-      const look = { ...asked, task };
-      const stranger = deps.vouching.action(task, body);
-      if (stranger !== undefined) return failed(stranger);
-      const { action, scope, custom } = actionInScope(task, body);
-      const isRun = action.type === 'Terraform';
+      const request = { ...input, task };
+      const mismatch = deps.verifier.action(task, body);
+      if (mismatch !== undefined) return nestedFailedState(mismatch);
+      const { action, scope, custom } = resolveActionScope(task, body);
+      const isTerraform = action.type === 'Terraform';
       if (task.direction === 'undo' && !custom)
-        return isRun ? lookAtRunUndo(runs, look, action) : lookAtInverse(objects, look);
+        return isTerraform
+          ? pollTerraformActionUndo(runs, request, action)
+          : pollNestedUndo(objects, request);
       try {
         // Once the nested plan is running, the condition is not evaluated again.
         const unmet =
-          action.when === undefined || look.known !== undefined || look.knownRun !== undefined
+          action.when === undefined || request.known !== undefined || request.knownRun !== undefined
             ? undefined
-            : judgeWhen(action.when, task, scope);
+            : evaluateActionWhen(action.when, task, scope);
         if (unmet !== undefined) return stateWhenUnmet(unmet);
-        return await (isRun
-          ? lookAtRun(runs, look, action, scope)
-          : lookAtExecute(objects, look, action, scope));
+        return await (isTerraform
+          ? pollTerraformAction(runs, request, action, scope)
+          : pollNestedExecute(objects, request, action, scope));
       } catch (error) {
-        if (error instanceof RenderError) return failed({ reason: error.reason, message: error.message });
+        if (error instanceof RenderError)
+          return nestedFailedState({ reason: error.reason, message: error.message });
         throw error;
       }
     },
   };
 }
 
-function stateWhenUnmet(unmet: NonNullable<ReturnType<typeof judgeWhen>>): NestedState {
+function stateWhenUnmet(unmet: NonNullable<ReturnType<typeof evaluateActionWhen>>): NestedState {
   const { kind, reason, message } = unmet;
   return kind === 'failed'
-    ? failed(unmet)
+    ? nestedFailedState(unmet)
     : { kind: 'ended', outcome: { phase: 'Skipped', reason, message } };
 }

@@ -3,7 +3,7 @@ import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { Runs } from '../../../client/runs/runs.js';
 import type { Change } from '../../../kube/informer.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { createNudge } from './nudge.js';
+import { createParentRefreshHandler } from './nudge.js';
 
 const nesting = { parent: { name: 'outer', uid: '12345678-rest' }, at: '3/0/1', plans: ['a'] };
 
@@ -24,15 +24,15 @@ function execution(phase: string, more: { completionTime?: string; nested?: bool
 }
 
 /** Returns the ids of the workflows that receive a refresh signal for a change. */
-async function told(change: Change<CachedExecution>, open: 's' | 'r' = 's'): Promise<string[]> {
+async function signaledWorkflows(change: Change<CachedExecution>, open: 's' | 'r' = 's'): Promise<string[]> {
   const seen: string[] = [];
-  const runs: Pick<Runs, 'look'> = {
-    look: (id) => {
+  const runs: Pick<Runs, 'signalRefresh'> = {
+    signalRefresh: (id) => {
       seen.push(id);
       return Promise.resolve(id.includes(`/${open}3`) ? 'accepted' : 'notRunning');
     },
   };
-  createNudge({ runs: runs as Runs, cluster: 'c', log: {} as DrDeps['log'] })(change);
+  createParentRefreshHandler({ runs: runs as Runs, cluster: 'c', log: {} as DrDeps['log'] })(change);
   await new Promise(setImmediate);
   return seen;
 }
@@ -46,17 +46,23 @@ it('signals the stage of the parent action, or its rollback', async () => {
     object: execution('Succeeded'),
     previous: execution('Running'),
   };
-  expect(await told(change)).toEqual([STAGE]);
-  expect(await told(change, 'r')).toEqual([STAGE, 'dr/c/ns/outer/12345678/r3']);
-  expect(await told({ kind: 'gone', object: execution('Running') })).toEqual([STAGE]);
+  expect(await signaledWorkflows(change)).toEqual([STAGE]);
+  expect(await signaledWorkflows(change, 'r')).toEqual([STAGE, 'dr/c/ns/outer/12345678/r3']);
+  expect(await signaledWorkflows({ kind: 'gone', object: execution('Running') })).toEqual([STAGE]);
 });
 
 it('signals recently ended executions after a restart, and ignores irrelevant changes', async () => {
-  expect(await told({ kind: 'set', object: execution('Failed', { completionTime: now }) })).toEqual([STAGE]);
+  expect(
+    await signaledWorkflows({ kind: 'set', object: execution('Failed', { completionTime: now }) }),
+  ).toEqual([STAGE]);
   const old = new Date(0).toISOString();
-  expect(await told({ kind: 'set', object: execution('Failed', { completionTime: old }) })).toEqual([]);
-  expect(await told({ kind: 'set', object: execution('Running') })).toEqual([]);
+  expect(
+    await signaledWorkflows({ kind: 'set', object: execution('Failed', { completionTime: old }) }),
+  ).toEqual([]);
+  expect(await signaledWorkflows({ kind: 'set', object: execution('Running') })).toEqual([]);
   const same = execution('Running');
-  expect(await told({ kind: 'set', object: same, previous: execution('Running') })).toEqual([]);
-  expect(await told({ kind: 'gone', object: execution('Failed', { nested: false }) })).toEqual([]);
+  expect(await signaledWorkflows({ kind: 'set', object: same, previous: execution('Running') })).toEqual([]);
+  expect(await signaledWorkflows({ kind: 'gone', object: execution('Failed', { nested: false }) })).toEqual(
+    [],
+  );
 });

@@ -2,7 +2,7 @@
  * Creates, finds and cancels the executions of nested plans. Their names are deterministic, so all replicas derive the
  * same ones.
  */
-import { cancelAsked, CANCEL_VALUES } from '../../../api/core/cancel.js';
+import { parseCancelAnnotation, CANCEL_VALUES } from '../../../api/core/cancel.js';
 import { ANNOTATIONS, API_VERSION, FINALIZERS, LABELS } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { labelValue, positionLabel, runWorkflowId } from '../../../api/plan/naming.js';
@@ -21,13 +21,13 @@ import { executionStamps } from '../start/admission-stamp.js';
 import { findPlan } from '../start/find-plan.js';
 import { refOf } from '../../core/object-ref.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import type { BridgeVouching } from '../start/vouching.js';
+import type { CallerVerifier } from '../start/vouching.js';
 import type { ActionRuns } from '../../terraform/action-runs.js';
-import { mayRun } from './permission.js';
-import type { Permission, PermissionDeps } from './permission.js';
+import { authorizeNestedExecution } from './permission.js';
+import type { NestedPermission, NestedPermissionDeps } from './permission.js';
 
 export type NestedDeps = Pick<DrDeps, 'writer' | 'runs' | 'log' | 'cluster' | 'sealer' | 'tracing'> &
-  PermissionDeps & { vouching: BridgeVouching; actionRuns: ActionRuns };
+  NestedPermissionDeps & { verifier: CallerVerifier; actionRuns: ActionRuns };
 
 /** A request to create a nested execution. */
 export interface NestedRequest {
@@ -53,11 +53,11 @@ export interface NestedObjects {
     options: { stop: boolean; force: boolean },
   ): Promise<boolean>;
   /** Returns the UID that the plan's history records for an execution with this name. */
-  remembered(run: RunIdentity, plan: string, name: string): Promise<string | undefined>;
+  findUidInHistory(run: RunIdentity, plan: string, name: string): Promise<string | undefined>;
 }
 
 /** Whether the execution was created by this run with this idempotency key. */
-export const isOurs = ({ metadata }: CachedExecution, run: RunIdentity, key: string): boolean =>
+export const isNestedExecutionOf = ({ metadata }: CachedExecution, run: RunIdentity, key: string): boolean =>
   metadata.annotations?.[ANNOTATIONS.key] === key &&
   metadata.ownerReferences?.some(({ uid }) => uid === run.uid) === true;
 
@@ -74,15 +74,18 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
     async create(task, request) {
       const { run } = task;
       const parent = await find(run, run.name);
-      const refusal = checkParent(run, parent);
+      const refusal = checkParentExecution(run, parent);
       if (refusal !== undefined || parent === undefined) return refusal ?? executionGone(run);
-      const permission = await mayRun(deps, run, parent, request.spec);
+      const permission = await authorizeNestedExecution(deps, run, parent, request.spec);
       if ('reason' in permission) return permission;
       try {
-        const made = await kube.create<CachedExecution>(
-          stampedExecution(deps.sealer, nestedExecution(task, request, permission, deps.tracing.current())),
+        const created = await kube.create<CachedExecution>(
+          addAdmissionStamp(
+            deps.sealer,
+            buildNestedExecution(task, request, permission, deps.tracing.current()),
+          ),
         );
-        caches.executions.learn(made);
+        caches.executions.learn(created);
         deps.events.record(parent, {
           type: 'Normal',
           reason: 'NestedExecutionCreated',
@@ -90,13 +93,13 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
           message: `action "${task.name}" created execution "${request.name}": ${request.spec.operationType} of plan "${request.spec.planRef}"`,
           key: request.key,
         });
-        return made;
+        return created;
       } catch (error) {
         if (isAlreadyExists(error)) {
           const found = await find(run, request.name);
           // The execution was deleted again in the meantime. The next poll will detect that.
           if (found === undefined) throw error;
-          return isOurs(found, run, request.key) ? found : nameTaken(request.name);
+          return isNestedExecutionOf(found, run, request.key) ? found : executionNameTaken(request.name);
         }
         if (!(error instanceof KubeError) || isRetryable(error)) throw error;
         return {
@@ -108,7 +111,8 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
     async cancel(run, execution, { force }) {
       await deps.writer.metadata(caches.executions, refOf(execution), ({ metadata, status }) => {
         const { annotations } = metadata;
-        if (cancelAsked(annotations) !== undefined || isTerminalExecution(status?.phase)) return undefined;
+        if (parseCancelAnnotation(annotations) !== undefined || isTerminalExecution(status?.phase))
+          return undefined;
         return {
           annotations: {
             ...annotations,
@@ -118,23 +122,24 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
         };
       });
       // The annotation cannot express `force`.
-      if (force) await runs.signalCancel(workflowIdOf(run, execution.metadata), stopOf(run, force));
+      if (force)
+        await runs.signalCancel(workflowIdOf(run, execution.metadata), buildCancelRequest(run, force));
     },
     async isOpen(run, execution, { stop, force }) {
       const workflowId = workflowIdOf(run, execution);
       if ((await runs.describe(workflowId))?.state !== 'Running') return false;
-      if (stop) await runs.signalCancel(workflowId, { ...stopOf(run, force), via: 'Delete' });
+      if (stop) await runs.signalCancel(workflowId, { ...buildCancelRequest(run, force), via: 'Delete' });
       return true;
     },
-    async remembered(run, planName, name) {
+    async findUidInHistory(run, planName, name) {
       const plan = await findPlan(deps, run.namespace, planName);
-      const row = plan?.status?.executionHistory?.find((candidate) => candidate.name === name);
-      return row?.uid;
+      const entry = plan?.status?.executionHistory?.find((candidate) => candidate.name === name);
+      return entry?.uid;
     },
   };
 }
 
-const stopOf = ({ namespace, name }: RunIdentity, force: boolean): CancelRequest => ({
+const buildCancelRequest = ({ namespace, name }: RunIdentity, force: boolean): CancelRequest => ({
   reason: `parent execution "${name}" was stopped`,
   requestedBy: `DRPlanExecution ${namespace}/${name}`,
   via: 'Signal',
@@ -147,7 +152,10 @@ const executionGone = ({ name }: RunIdentity): Refusal => ({
 });
 
 /** Rejects creating anything for a run whose execution has ended or is being deleted. */
-export function checkParent(run: RunIdentity, parent: DRPlanExecution | undefined): Refusal | undefined {
+export function checkParentExecution(
+  run: RunIdentity,
+  parent: DRPlanExecution | undefined,
+): Refusal | undefined {
   if (parent === undefined || parent.metadata.uid !== run.uid) return executionGone(run);
   if (parent.metadata.deletionTimestamp !== undefined) {
     return { reason: 'ExecutionGone', message: `execution "${run.name}" is being deleted` };
@@ -162,13 +170,13 @@ export function checkParent(run: RunIdentity, parent: DRPlanExecution | undefine
 }
 
 /** The rejection for an execution that has the expected name but was not created by this action. */
-export const nameTaken = (name: string): Refusal => ({
+export const executionNameTaken = (name: string): Refusal => ({
   reason: 'NameTaken',
   message: `execution "${name}" already exists and was not created by this action; delete or rename it, then try again`,
 });
 
 /** Identifies the action that a nested execution belongs to. */
-export function nestingOf({ run, at }: Pick<ActionTask, 'run' | 'at'>): Nesting {
+export function buildNesting({ run, at }: Pick<ActionTask, 'run' | 'at'>): Nesting {
   return {
     parent: { name: run.name, uid: run.uid },
     at: positionOf(at),
@@ -177,7 +185,7 @@ export function nestingOf({ run, at }: Pick<ActionTask, 'run' | 'at'>): Nesting 
 }
 
 /** The admission webhook skips the bridge's own requests, so the bridge adds the stamp itself. */
-function stampedExecution(sealer: Sealer, execution: KubeObject): KubeObject {
+function addAdmissionStamp(sealer: Sealer, execution: KubeObject): KubeObject {
   const { metadata } = execution;
   const { annotations = {}, namespace = '' } = metadata;
   const { requestedBy, requester, authorizedAs, admission } = ANNOTATIONS;
@@ -200,11 +208,11 @@ function stampedExecution(sealer: Sealer, execution: KubeObject): KubeObject {
   };
 }
 
-function nestedExecution(
+function buildNestedExecution(
   task: ActionTask,
   { name, key, spec }: NestedRequest,
-  { stamps }: Permission,
-  place: TraceContext | undefined,
+  { stamps }: NestedPermission,
+  traceContext: TraceContext | undefined,
 ): KubeObject {
   const { run, at } = task;
   return {
@@ -220,9 +228,9 @@ function nestedExecution(
       },
       annotations: {
         [ANNOTATIONS.key]: key,
-        [ANNOTATIONS.nestedIn]: JSON.stringify(nestingOf(task)),
+        [ANNOTATIONS.nestedIn]: JSON.stringify(buildNesting(task)),
         ...stamps,
-        ...(place !== undefined && { [ANNOTATIONS.traceparent]: place.traceparent }),
+        ...(traceContext !== undefined && { [ANNOTATIONS.traceparent]: traceContext.traceparent }),
         // Nested executions inherit the parent's requester.
         ...(run.requestedBy !== undefined && { [ANNOTATIONS.requestedBy]: run.requestedBy }),
       },

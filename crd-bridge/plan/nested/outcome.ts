@@ -8,7 +8,7 @@ import { findCondition } from '../../core/conditions.js';
 type Failed = Extract<NestedOutcome, { phase: 'Failed' }>;
 
 /** Builds the reference to an execution that appears in the action's outputs. */
-export function nestedRef({ metadata, spec, status }: DRPlanExecution): NestedRef {
+export function nestedExecutionRef({ metadata, spec, status }: DRPlanExecution): NestedRef {
   return {
     apiVersion: 'dr.bkbcs.tencent.com/v1alpha1',
     kind: 'DRPlanExecution',
@@ -21,12 +21,12 @@ export function nestedRef({ metadata, spec, status }: DRPlanExecution): NestedRe
 }
 
 /** Builds the action state for an execution that is still running. */
-export function waiting(execution: DRPlanExecution): NestedState {
+export function nestedWaitingState(execution: DRPlanExecution): NestedState {
   const { status, metadata } = execution;
   const progress = status?.summary?.progress;
   const progressing = findCondition(status?.conditions, 'Progressing');
-  const words = [
-    `${nameOf(execution)} is ${status?.phase ?? 'Pending'}${progress === undefined ? '' : ` (${progress} actions)`}`,
+  const parts = [
+    `${formatNestedExecution(execution)} is ${status?.phase ?? 'Pending'}${progress === undefined ? '' : ` (${progress} actions)`}`,
     progressing?.status === 'False' ? `${progressing.reason}: ${progressing.message}` : '',
     pendingApprovals(status?.stageStatuses ?? []).length > 0
       ? `it is waiting for approval: drover approve ${metadata.name}`
@@ -34,17 +34,17 @@ export function waiting(execution: DRPlanExecution): NestedState {
   ];
   return {
     kind: 'waiting',
-    ref: nestedRef(execution),
-    message: words.filter((part) => part !== '').join('; '),
+    ref: nestedExecutionRef(execution),
+    message: parts.filter((part) => part !== '').join('; '),
   };
 }
 
 /** Builds the action outcome for a finished Execute. */
-export function executed(execution: DRPlanExecution): NestedOutcome {
+export function nestedExecuteOutcome(execution: DRPlanExecution): NestedOutcome {
   const { status, metadata } = execution;
-  const outputs = { planExecutionRef: nestedRef(execution) };
+  const outputs = { planExecutionRef: nestedExecutionRef(execution) };
   if (status?.phase === 'Succeeded') {
-    return { phase: 'Succeeded', message: `${nameOf(execution)} succeeded`, outputs };
+    return { phase: 'Succeeded', message: `${formatNestedExecution(execution)} succeeded`, outputs };
   }
   const cancelled = status?.phase !== 'Failed';
   const why = [status?.reason, status?.message]
@@ -56,17 +56,17 @@ export function executed(execution: DRPlanExecution): NestedOutcome {
   return {
     phase: 'Failed',
     reason: cancelled ? 'PlanCancelled' : neverRan ? (status?.reason ?? 'PlanFailed') : 'PlanFailed',
-    message: `${nameOf(execution)} ${cancelled ? `was cancelled${by === undefined ? '' : ` by ${by}`}` : 'failed'}: ${why}; ${lookAt(metadata)}`,
+    message: `${formatNestedExecution(execution)} ${cancelled ? `was cancelled${by === undefined ? '' : ` by ${by}`}` : 'failed'}: ${why}; ${describeCommandHint(metadata)}`,
     outputs,
     effect: hasEffects(status?.stageStatuses, status?.undone) ? 'Done' : 'None',
   };
 }
 
 /** Returns a hint with the command that describes an execution. */
-export const lookAt = ({ name, namespace }: { name: string; namespace?: string }): string =>
+export const describeCommandHint = ({ name, namespace }: { name: string; namespace?: string }): string =>
   `see: drover describe ${name} -n ${namespace ?? 'default'}`;
 
-export const failed = (
+export const nestedFailedState = (
   { reason, message }: { reason: string; message: string },
   effect: Failed['effect'] = 'None',
   ref?: NestedRef,
@@ -81,5 +81,5 @@ export const failed = (
   },
 });
 
-export const nameOf = ({ metadata, spec }: DRPlanExecution): string =>
+export const formatNestedExecution = ({ metadata, spec }: DRPlanExecution): string =>
   `execution "${metadata.name}" of plan "${spec.planRef}"`;

@@ -5,27 +5,27 @@ import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/typ
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import { findPlan } from '../start/find-plan.js';
 import type { DrDeps } from '../types.js';
-import { actingOf } from '../review/acting.js';
-import type { Authority } from '../review/authority.js';
+import { resolveRequiredAccess } from '../review/acting.js';
+import type { PlanAuthorizer } from '../review/authority.js';
 import type { Subject } from '../../core/access.js';
 import { readRequester } from '../../core/requester.js';
 
-export interface PermissionDeps extends Pick<
+export interface NestedPermissionDeps extends Pick<
   DrDeps,
   'kube' | 'caches' | 'snapshots' | 'settings' | 'isAdmitted' | 'events'
 > {
-  authority: Authority;
+  authority: PlanAuthorizer;
 }
 
 /** The result of authorizing the user for whom a nested execution is created. */
-export interface Permission {
+export interface NestedPermission {
   /** The annotations that admission would have set if the requester had created the execution. */
   stamps: Record<string, string>;
 }
 
 /** Returns the user who requested a plan run, or undefined if admission does not record requesters. */
-export const requesterOf = (
-  { settings, isAdmitted }: Pick<PermissionDeps, 'settings' | 'isAdmitted'>,
+export const findVerifiedRequester = (
+  { settings, isAdmitted }: Pick<NestedPermissionDeps, 'settings' | 'isAdmitted'>,
   { namespace }: Pick<RunIdentity, 'namespace'>,
   { metadata }: DRPlanExecution,
 ): Subject | undefined =>
@@ -40,19 +40,19 @@ export const requesterOf = (
  * The check is skipped if admission does not record requesters. It is also skipped when a run undoes its own work,
  * which permission to start the run implies.
  */
-export async function mayRun(
-  deps: PermissionDeps,
+export async function authorizeNestedExecution(
+  deps: NestedPermissionDeps,
   run: RunIdentity,
   parent: DRPlanExecution,
   spec: DRPlanExecutionSpec,
-): Promise<Permission | Refusal> {
+): Promise<NestedPermission | Refusal> {
   const { authority } = deps;
   const { annotations } = parent.metadata;
-  const requester = requesterOf(deps, run, parent);
+  const requester = findVerifiedRequester(deps, run, parent);
   if (authority.mode === 'Off' || requester === undefined) return { stamps: {} };
   const stamps = { [ANNOTATIONS.requester]: annotations?.[ANNOTATIONS.requester] ?? '' };
   const plan = await findPlan(deps, run.namespace, spec.planRef);
-  const acting = plan && (await actingOf(deps, { metadata: { name: '' }, spec }, plan));
+  const acting = plan && (await resolveRequiredAccess(deps, { metadata: { name: '' }, spec }, plan));
   // The nested execution's own start reports more precisely what is missing.
   if (acting === undefined) return { stamps };
   const permitted = {

@@ -4,57 +4,67 @@ import { renderString } from '../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../api/plan/template/render.js';
 import type { Action } from '../../../api/plan/types.js';
 import { checkName } from '../../../api/plan/validate/names.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/schema/run.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { NestedRun, NestedState, NestedTask } from '../../../workflows/plan/contract-bridge.js';
-import { failedRun, nameTaken, runEnded, runWaiting } from './run-outcome.js';
-import type { RunObjects } from './run-objects.js';
+import {
+  terraformFailedState,
+  terraformRunNameTaken,
+  terraformRunOutcome,
+  terraformWaitingState,
+} from './run-outcome.js';
+import type { NestedRunObjects } from './run-objects.js';
 
 /**
  * Advances a Terraform action by one step: creates its TerraformRun, reports that it is still running, or reports its
  * outcome (T14.1).
  */
-export async function lookAtRun(
-  objects: RunObjects,
-  look: NestedTask,
+export async function pollTerraformAction(
+  objects: NestedRunObjects,
+  request: NestedTask,
   action: Action,
   scope: RenderScope,
 ): Promise<NestedState> {
-  const { task, knownRun, stop = false } = look;
+  const { task, knownRun, stop = false } = request;
   const { run } = task;
   const key = idempotencyKey({ uid: run.uid, at: task.at, direction: task.direction, round: task.round });
   const name = nestedExecutionName({ executionName: run.name, actionName: task.name, key });
   const found = await objects.find(run.namespace, { name, key }, run);
-  if (found.run !== undefined) return followRun(objects, run, found.run, stop);
-  if (knownRun?.uid !== undefined) return runGone(objects, run, { ...knownRun, uid: knownRun.uid });
-  if (found.taken) return failedRun(nameTaken(name));
-  if (stop) return failedRun({ reason: 'Cancelled', message: 'no run was created' });
-  const spec = specOf(action, scope, run);
+  if (found.run !== undefined) return followTerraformRun(objects, run, found.run, stop);
+  if (knownRun?.uid !== undefined)
+    return handleDeletedTerraformRun(objects, run, { ...knownRun, uid: knownRun.uid });
+  if (found.taken) return terraformFailedState(terraformRunNameTaken(name));
+  if (stop) return terraformFailedState({ reason: 'Cancelled', message: 'no run was created' });
+  const spec = buildRunSpec(action, scope, run);
   const refusal = checkWorkspaceName(run, spec);
-  if (refusal !== undefined) return failedRun(refusal);
-  const made = await objects.create(task, { name, key, spec });
-  return 'reason' in made ? failedRun(made) : followRun(objects, run, made, false);
+  if (refusal !== undefined) return terraformFailedState(refusal);
+  const created = await objects.create(task, { name, key, spec });
+  return 'reason' in created
+    ? terraformFailedState(created)
+    : followTerraformRun(objects, run, created, false);
 }
 
 /** Cancels the run if requested and possible, and reports its state. */
-export async function followRun(
-  objects: RunObjects,
-  by: RunIdentity,
+export async function followTerraformRun(
+  objects: NestedRunObjects,
+  parent: RunIdentity,
   run: TerraformRun,
   stop: boolean,
 ): Promise<NestedState> {
-  if (isEnd(run.status?.phase)) return { kind: 'ended', outcome: runEnded(run) };
-  if (stop) await objects.cancel(by, run);
-  const asks = run.status?.phase === 'apply_pending';
+  if (isTerminalRunPhase(run.status?.phase)) return { kind: 'ended', outcome: terraformRunOutcome(run) };
+  if (stop) await objects.cancel(parent, run);
+  const awaitsApproval = run.status?.phase === 'apply_pending';
   const { namespace = '' } = run.metadata;
-  const workspace = asks ? await objects.workspace(namespace, run.spec.workspaceRef.name) : undefined;
-  return runWaiting(run, { workspace, stop });
+  const workspace = awaitsApproval
+    ? await objects.workspace(namespace, run.spec.workspaceRef.name)
+    : undefined;
+  return terraformWaitingState(run, { workspace, stop });
 }
 
 /** Handles a deleted TerraformRun. Its effects can only be checked manually. */
-export async function runGone(
-  objects: RunObjects,
+export async function handleDeletedTerraformRun(
+  objects: NestedRunObjects,
   { namespace }: RunIdentity,
   ref: NestedRun & { uid: string },
 ): Promise<NestedState> {
@@ -68,11 +78,11 @@ export async function runGone(
     };
   }
   const message = `${what} before its result was observed; its changes are in the workspace's state: see drover tf describe ${ref.workspace} -n ${namespace}`;
-  return failedRun({ reason: 'RunDeleted', message }, 'Unknown', { ...ref, phase: 'Deleted' });
+  return terraformFailedState({ reason: 'RunDeleted', message }, 'Unknown', { ...ref, phase: 'Deleted' });
 }
 
 /** A Drill only runs `terraform plan`. */
-function specOf({ name, terraform }: Action, scope: RenderScope, run: RunIdentity): TerraformRunSpec {
+function buildRunSpec({ name, terraform }: Action, scope: RenderScope, run: RunIdentity): TerraformRunSpec {
   const {
     workspaceRef,
     runType = 'plan_and_apply',
@@ -80,16 +90,16 @@ function specOf({ name, terraform }: Action, scope: RenderScope, run: RunIdentit
     variables = [],
     isDestroy,
   } = terraform ?? {};
-  const fill = (text: string): string => renderString(text, scope);
+  const render = (text: string): string => renderString(text, scope);
   return {
-    workspaceRef: { name: fill(workspaceRef?.name ?? '') },
+    workspaceRef: { name: render(workspaceRef?.name ?? '') },
     type: run.runMode === 'Drill' ? 'plan_only' : runType,
-    ...(targets.length > 0 && { targets: targets.map(fill) }),
+    ...(targets.length > 0 && { targets: targets.map(render) }),
     ...(variables.length > 0 && {
       variables: variables.map(({ key, value, ...rest }) => ({
         ...rest,
-        key: fill(key),
-        ...(value !== undefined && { value: fill(value) }),
+        key: render(key),
+        ...(value !== undefined && { value: render(value) }),
       })),
     }),
     ...(isDestroy === true && { isDestroy }),

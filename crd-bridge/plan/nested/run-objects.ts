@@ -10,15 +10,15 @@ import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
-import { isRunOf } from '../../terraform/action-runs.js';
+import { isRunForEffect } from '../../terraform/action-runs.js';
 import type { ActionOrigin } from '../../terraform/action-runs.js';
 import type { CachedExecution } from '../types.js';
 import type { NestedDeps } from './objects.js';
-import { checkParent } from './objects.js';
-import { requesterOf } from './permission.js';
+import { checkParentExecution } from './objects.js';
+import { findVerifiedRequester } from './permission.js';
 
 /** A request to create a TerraformRun. */
-export interface RunRequest {
+export interface NestedRunRequest {
   name: string;
   /** From `idempotencyKey`. A run with this name belongs to the action only if it carries this key. */
   key: string;
@@ -26,28 +26,28 @@ export interface RunRequest {
 }
 
 /** Access to the current state of TerraformRuns. */
-export interface RunObjects {
+export interface NestedRunObjects {
   /** `taken` is true if an unrelated run has the same name. */
   find(
     namespace: string,
-    wanted: Pick<RunRequest, 'name' | 'key'>,
+    wanted: Pick<NestedRunRequest, 'name' | 'key'>,
     owner: { uid: string },
   ): Promise<{ run?: TerraformRun; taken: boolean }>;
   /** Creates the run, owned by the plan's execution, or returns the reason why it cannot be created. */
-  create(task: ActionTask, request: RunRequest): Promise<TerraformRun | Refusal>;
+  create(task: ActionTask, request: NestedRunRequest): Promise<TerraformRun | Refusal>;
   cancel(by: Pick<RunIdentity, 'namespace' | 'name'>, run: TerraformRun): Promise<void>;
   isOpen(run: { namespace: string; name: string; uid: string }): Promise<boolean>;
   workspace(namespace: string, name: string): Promise<Workspace | undefined>;
 }
 
-/** Implements {@link RunObjects} with the Terraform controller's `ActionRuns`. */
-export function createRunObjects(deps: NestedDeps): RunObjects {
+/** Implements {@link NestedRunObjects} with the Terraform controller's `ActionRuns`. */
+export function createNestedRunObjects(deps: NestedDeps): NestedRunObjects {
   const { kube, events, actionRuns } = deps;
   return {
     async find(namespace, { name, key }, owner) {
       const run = await actionRuns.find(namespace, name);
       if (run === undefined) return { taken: false };
-      return isRunOf(run, { key }, owner) ? { run, taken: false } : { taken: true };
+      return isRunForEffect(run, { key }, owner) ? { run, taken: false } : { taken: true };
     },
     async create(task, { name, key, spec }) {
       const { run } = task;
@@ -58,26 +58,26 @@ export function createRunObjects(deps: NestedDeps): RunObjects {
         namespace,
         name: run.name,
       });
-      const refusal = checkParent(run, parent);
-      if (refusal !== undefined || parent === undefined) return refusal ?? gone(run);
-      const made = await actionRuns.create(
+      const refusal = checkParentExecution(run, parent);
+      if (refusal !== undefined || parent === undefined) return refusal ?? executionGone(run);
+      const created = await actionRuns.create(
         {
           namespace,
           name,
           spec,
-          origin: originOf(deps, task, key),
+          origin: buildActionOrigin(deps, task, key),
           owner: ownerOf(run),
           labels: { [LABELS.execution]: run.uid, [LABELS.action]: positionLabel(task.at) },
-          requester: requesterOf(deps, run, parent),
+          requester: findVerifiedRequester(deps, run, parent),
           // Permission to start a run implies permission to undo that run's own work.
-          needsRights: task.direction === 'forward' || run.operation === 'Revert',
+          needsPermissions: task.direction === 'forward' || run.operation === 'Revert',
         },
         ({ reason, message }) => {
           const warning = `would be refused with --authorization=Enforce: ${message}`;
           events.record(parent, { type: 'Warning', reason, action: 'Execute', message: warning, key });
         },
       );
-      if (!('reason' in made)) {
+      if (!('reason' in created)) {
         const message = `action "${task.name}" created run "${name}" of workspace "${spec.workspaceRef.name}"`;
         events.record(parent, {
           ...({ type: 'Normal', reason: 'TerraformRunCreated', action: 'Execute' } as const),
@@ -85,7 +85,7 @@ export function createRunObjects(deps: NestedDeps): RunObjects {
           key,
         });
       }
-      return made;
+      return created;
     },
     cancel: ({ namespace, name }, run) => actionRuns.cancel(run, `DRPlanExecution ${namespace}/${name}`),
     isOpen: (run) => actionRuns.isOpen(run),
@@ -93,7 +93,7 @@ export function createRunObjects(deps: NestedDeps): RunObjects {
   };
 }
 
-const gone = ({ name }: RunIdentity): Refusal => ({
+const executionGone = ({ name }: RunIdentity): Refusal => ({
   reason: 'ExecutionGone',
   message: `execution "${name}" no longer exists`,
 });
@@ -107,7 +107,7 @@ const ownerOf = ({ name, uid }: RunIdentity) => ({
   blockOwnerDeletion: true,
 });
 
-function originOf(
+function buildActionOrigin(
   { cluster }: Pick<NestedDeps, 'cluster'>,
   { run, at }: ActionTask,
   key: string,

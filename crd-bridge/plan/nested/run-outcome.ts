@@ -1,7 +1,7 @@
 /** Maps the state of a TerraformRun to the state of the action that created it (T14.1, T14.3). */
 import type { Refusal } from '../../../api/core/refusal.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
-import { isGoodEnd } from '../../../api/terraform/run-ends.js';
+import { isSuccessfulRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { RUN_STAGES } from '../../../api/terraform/schema/run.js';
@@ -13,7 +13,7 @@ import { findCondition } from '../../core/conditions.js';
 type Failed = Extract<NestedOutcome, { phase: 'Failed' }>;
 
 /** Builds the reference to a run that appears in the action's outputs. */
-export function runRef({ metadata, spec, status }: TerraformRun): NestedRun {
+export function nestedRunRef({ metadata, spec, status }: TerraformRun): NestedRun {
   return {
     apiVersion: TERRAFORM_API,
     kind: 'TerraformRun',
@@ -26,27 +26,30 @@ export function runRef({ metadata, spec, status }: TerraformRun): NestedRun {
 }
 
 /** Builds the action state for a run that has not finished. */
-export function runWaiting(
+export function terraformWaitingState(
   run: TerraformRun,
   { workspace, stop }: { workspace?: Workspace | undefined; stop: boolean },
 ): NestedState {
   const { status } = run;
   const progressing = findCondition(status?.conditions, 'Progressing');
-  const isAsking = status?.phase === 'apply_pending';
+  const awaitsApproval = status?.phase === 'apply_pending';
   const isApplying = status?.stage === 'applying' || status?.stage === 'saving_state';
-  const words = [
-    `${runName(run)} is ${status?.phase ?? 'pending'} (${status?.stage ?? 'pending'})`,
+  const parts = [
+    `${formatTerraformRun(run)} is ${status?.phase ?? 'pending'} (${status?.stage ?? 'pending'})`,
     progressing?.status === 'False' ? `${progressing.reason}: ${progressing.message}` : '',
-    isAsking
-      ? `it is waiting for ${approversOf(run, workspace)}: drover tf approve ${run.metadata.name}`
+    awaitsApproval
+      ? `it is waiting for ${describeRequiredApprovals(run, workspace)}: drover tf approve ${run.metadata.name}`
       : '',
     stop && isApplying ? 'cancelling does not interrupt an apply; waiting for it to finish' : '',
   ];
-  return { kind: 'waiting', run: runRef(run), message: words.filter((part) => part !== '').join('; ') };
+  return { kind: 'waiting', run: nestedRunRef(run), message: parts.filter((part) => part !== '').join('; ') };
 }
 
 /** Describes the approvals that a Terraform plan is waiting for. */
-function approversOf({ status, metadata }: TerraformRun, workspace: Workspace | undefined): string {
+function describeRequiredApprovals(
+  { status, metadata }: TerraformRun,
+  workspace: Workspace | undefined,
+): string {
   const { approvers, quorum = 1, excludeRequester } = workspace?.spec.approval ?? {};
   const { users = [], groups = [] } = approvers ?? {};
   const named = [...users, ...groups.map((group) => `group ${group}`)].join(', ');
@@ -63,12 +66,16 @@ function approversOf({ status, metadata }: TerraformRun, workspace: Workspace | 
 }
 
 /** Builds the action outcome for a finished run. */
-export function runEnded(run: TerraformRun): NestedOutcome {
+export function terraformRunOutcome(run: TerraformRun): NestedOutcome {
   const { status } = run;
   const phase = status?.phase;
-  const outputs = outputsOf(run);
-  if (isGoodEnd(phase)) {
-    return { phase: 'Succeeded', message: `${runName(run)} is ${phase}: ${status?.message ?? ''}`, outputs };
+  const outputs = buildOutputs(run);
+  if (isSuccessfulRunPhase(phase)) {
+    return {
+      phase: 'Succeeded',
+      message: `${formatTerraformRun(run)} is ${phase}: ${status?.message ?? ''}`,
+      outputs,
+    };
   }
   const why = [status?.reason, status?.message]
     .filter((part) => part !== undefined && part !== '')
@@ -76,9 +83,9 @@ export function runEnded(run: TerraformRun): NestedOutcome {
   return {
     phase: 'Failed',
     reason: reasonOf(run),
-    message: `${runName(run)} is ${phase ?? ''}: ${why}; see: drover tf describe ${run.metadata.name} -n ${run.metadata.namespace ?? 'default'}`,
+    message: `${formatTerraformRun(run)} is ${phase ?? ''}: ${why}; see: drover tf describe ${run.metadata.name} -n ${run.metadata.namespace ?? 'default'}`,
     outputs,
-    effect: effectOf(run),
+    effect: failedTerraformRunEffect(run),
   };
 }
 
@@ -92,7 +99,7 @@ function reasonOf({ status }: TerraformRun): string {
 }
 
 /** Whether an unsuccessful run changed anything. */
-export function effectOf({ status, spec }: TerraformRun): Failed['effect'] {
+export function failedTerraformRunEffect({ status, spec }: TerraformRun): Failed['effect'] {
   if (spec.type === 'plan_only' || status?.temporal === undefined) return 'None';
   if (status.phase === 'apply_unknown') return 'Unknown';
   if (status.partial === true) return 'Done';
@@ -102,12 +109,12 @@ export function effectOf({ status, spec }: TerraformRun): Failed['effect'] {
   return RUN_STAGES.indexOf(stage) < RUN_STAGES.indexOf('applying') ? 'None' : 'Unknown';
 }
 
-function outputsOf(run: TerraformRun): ActionOutputs {
+function buildOutputs(run: TerraformRun): ActionOutputs {
   const { status } = run;
   const { planDigest, changesAdd, changesChange, changesDestroy } = status ?? {};
-  const tf = Object.entries(status?.outputs ?? {}).map(([name, json]) => [name, plain(json)]);
+  const tf = Object.entries(status?.outputs ?? {}).map(([name, json]) => [name, unquoteJsonString(json)]);
   return {
-    run: runRef(run),
+    run: nestedRunRef(run),
     ...(planDigest !== undefined && { planDigest }),
     ...(changesAdd !== undefined && {
       counts: { add: changesAdd, change: changesChange ?? 0, destroy: changesDestroy ?? 0 },
@@ -117,12 +124,12 @@ function outputsOf(run: TerraformRun): ActionOutputs {
 }
 
 /** Returns a string value without quotes, and any other value as JSON. */
-function plain(json: string): string {
+function unquoteJsonString(json: string): string {
   const value: unknown = parseJson(json);
   return typeof value === 'string' ? value : json;
 }
 
-export const failedRun = (
+export const terraformFailedState = (
   { reason, message }: Refusal,
   effect: Failed['effect'] = 'None',
   run?: NestedRun,
@@ -135,10 +142,10 @@ export const failedRun = (
 });
 
 /** The rejection for a run that has the expected name but was not created by this action. */
-export const nameTaken = (name: string): Refusal => ({
+export const terraformRunNameTaken = (name: string): Refusal => ({
   reason: 'NameTaken',
   message: `run "${name}" already exists and was not created by this action; delete it, then try again`,
 });
 
-export const runName = ({ metadata, spec }: TerraformRun): string =>
+export const formatTerraformRun = ({ metadata, spec }: TerraformRun): string =>
   `run "${metadata.name}" of workspace "${spec.workspaceRef.name}"`;

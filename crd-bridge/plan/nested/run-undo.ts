@@ -1,54 +1,66 @@
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import type { Action } from '../../../api/plan/types.js';
-import { isEnd, isGoodEnd } from '../../../api/terraform/run-ends.js';
+import { isTerminalRunPhase, isSuccessfulRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/schema/run.js';
 import { undoneUid } from '../../../workflows/plan/contract.js';
 import type { NestedState, NestedTask } from '../../../workflows/plan/contract-bridge.js';
-import { followRun, runGone } from './run-execute.js';
-import { effectOf, failedRun, nameTaken, runEnded, runName, runRef, runWaiting } from './run-outcome.js';
-import type { RunObjects } from './run-objects.js';
+import { followTerraformRun, handleDeletedTerraformRun } from './run-execute.js';
+import {
+  failedTerraformRunEffect,
+  terraformFailedState,
+  terraformRunNameTaken,
+  terraformRunOutcome,
+  formatTerraformRun,
+  nestedRunRef,
+  terraformWaitingState,
+} from './run-outcome.js';
+import type { NestedRunObjects } from './run-objects.js';
 
 /**
  * Advances the undo of a Terraform action by one step (T14.3). A single destroy run removes what all of the action's
  * runs may have created. There are several runs if a user retried the action. If an apply has an unknown outcome, the
  * destroy run waits in the workspace's queue until the reconciling run has finished.
  */
-export async function lookAtRunUndo(
-  objects: RunObjects,
-  look: NestedTask,
+export async function pollTerraformActionUndo(
+  objects: NestedRunObjects,
+  request: NestedTask,
   { terraform }: Action,
 ): Promise<NestedState> {
-  const { task, stop = false } = look;
+  const { task, stop = false } = request;
   const { run } = task;
-  const made = await runsOf(objects, look);
-  const live = made.runs.find(({ status }) => !isEnd(status?.phase));
-  if (live !== undefined) return followRun(objects, run, live, true).then((state) => waitsFor(state, live));
+  const forwardRuns = await findForwardRuns(objects, request);
+  const live = forwardRuns.runs.find(({ status }) => !isTerminalRunPhase(status?.phase));
+  if (live !== undefined)
+    return followTerraformRun(objects, run, live, true).then((state) => keepWaiting(state, live));
   const key = idempotencyKey({ uid: run.uid, at: task.at, direction: 'undo', round: task.round });
   const name = nestedExecutionName({ executionName: run.name, actionName: task.name, key });
   const own = await objects.find(run.namespace, { name, key }, run);
-  if (own.run !== undefined) return judge(objects, await followRun(objects, run, own.run, stop), own.run);
-  if (look.knownRun?.uid !== undefined)
-    return runGone(objects, run, { ...look.knownRun, uid: look.knownRun.uid });
-  const changed = made.runs.filter(hasChanged);
+  if (own.run !== undefined)
+    return evaluateDestroy(objects, await followTerraformRun(objects, run, own.run, stop), own.run);
+  if (request.knownRun?.uid !== undefined)
+    return handleDeletedTerraformRun(objects, run, { ...request.knownRun, uid: request.knownRun.uid });
+  const changed = forwardRuns.runs.filter(mayHaveChangedResources);
   const [newest] = changed;
   if (newest === undefined) {
-    return made.gone === undefined
+    return forwardRuns.gone === undefined
       ? skipped('NothingToUndo', 'the workspace run made no changes')
-      : skipped('RunGone', `run "${made.gone}" no longer exists, so its changes are not undone`);
+      : skipped('RunGone', `run "${forwardRuns.gone}" no longer exists, so its changes are not undone`);
   }
   if (terraform?.undo !== 'Destroy') {
-    const message = `${runName(newest)} is not undone because the action's terraform.undo is None; to destroy its resources, run the workspace with isDestroy`;
+    const message = `${formatTerraformRun(newest)} is not undone because the action's terraform.undo is None; to destroy its resources, run the workspace with isDestroy`;
     return skipped('UndoNone', message);
   }
-  if (stop) return failedRun({ reason: 'Cancelled', message: 'not undone' }, 'Unknown');
-  if (own.taken) return failedRun(nameTaken(name), 'Unknown');
-  const created = await objects.create(task, { name, key, spec: destroyOf(newest) });
-  return 'reason' in created ? failedRun(created, 'Unknown') : runWaiting(created, { stop: false });
+  if (stop) return terraformFailedState({ reason: 'Cancelled', message: 'not undone' }, 'Unknown');
+  if (own.taken) return terraformFailedState(terraformRunNameTaken(name), 'Unknown');
+  const created = await objects.create(task, { name, key, spec: buildDestroySpec(newest) });
+  return 'reason' in created
+    ? terraformFailedState(created, 'Unknown')
+    : terraformWaitingState(created, { stop: false });
 }
 
 /** Returns the runs that the action created, newest first, and the name of a recorded run that no longer exists. */
-async function runsOf(
-  objects: RunObjects,
+async function findForwardRuns(
+  objects: NestedRunObjects,
   { task }: NestedTask,
 ): Promise<{ runs: TerraformRun[]; gone?: string }> {
   const { run, at, forward } = task;
@@ -66,13 +78,13 @@ async function runsOf(
   return { runs, ...(gone !== undefined && { gone }) };
 }
 
-function hasChanged(run: TerraformRun): boolean {
+function mayHaveChangedResources(run: TerraformRun): boolean {
   const { phase } = run.status ?? {};
-  return isGoodEnd(phase) ? phase === 'applied' : effectOf(run) !== 'None';
+  return isSuccessfulRunPhase(phase) ? phase === 'applied' : failedTerraformRunEffect(run) !== 'None';
 }
 
 /** Destroys the same targets with the same variables. */
-function destroyOf({ metadata, spec }: TerraformRun): TerraformRunSpec {
+function buildDestroySpec({ metadata, spec }: TerraformRun): TerraformRunSpec {
   const { workspaceRef, targets, variables } = spec;
   return {
     workspaceRef,
@@ -90,22 +102,30 @@ const skipped = (reason: string, message: string): NestedState => ({
 });
 
 /** Keeps waiting for a forward run that must finish before the undo, even if it finished during this poll. */
-const waitsFor = (state: NestedState, live: TerraformRun): NestedState =>
-  state.kind === 'waiting' ? state : runWaiting(live, { stop: true });
+const keepWaiting = (state: NestedState, live: TerraformRun): NestedState =>
+  state.kind === 'waiting' ? state : terraformWaitingState(live, { stop: true });
 
 /** Maps the state of the destroy run to the state of the undo. */
-async function judge(objects: RunObjects, state: NestedState, run: TerraformRun): Promise<NestedState> {
+async function evaluateDestroy(
+  objects: NestedRunObjects,
+  state: NestedState,
+  run: TerraformRun,
+): Promise<NestedState> {
   if (state.kind === 'waiting') return state;
-  const outcome = runEnded(run);
+  const outcome = terraformRunOutcome(run);
   if (outcome.phase === 'Failed') {
-    return failedRun({ reason: 'UndoFailed', message: outcome.message }, 'Unknown', runRef(run));
+    return terraformFailedState(
+      { reason: 'UndoFailed', message: outcome.message },
+      'Unknown',
+      nestedRunRef(run),
+    );
   }
   // Resources that are not in the Terraform state were not destroyed.
   const { name } = run.spec.workspaceRef;
   const workspace = await objects.workspace(run.metadata.namespace ?? '', name);
-  const doubts = (workspace?.status?.inDoubt ?? []).map(({ address }) => address);
-  if (doubts.length === 0) return { kind: 'ended', outcome };
-  const named = `${doubts.slice(0, 3).join(', ')}${doubts.length > 3 ? ` and ${doubts.length - 3} more` : ''}`;
+  const inDoubtAddresses = (workspace?.status?.inDoubt ?? []).map(({ address }) => address);
+  if (inDoubtAddresses.length === 0) return { kind: 'ended', outcome };
+  const named = `${inDoubtAddresses.slice(0, 3).join(', ')}${inDoubtAddresses.length > 3 ? ` and ${inDoubtAddresses.length - 3} more` : ''}`;
   const message = `${outcome.message ?? ''}; resources that an earlier apply left in doubt may still exist: ${named}; check them, then run: drover tf resolve ${name}`;
   return skipped('NotFullyReverted', message);
 }

@@ -22,22 +22,22 @@ const execution = (uid: string, planRef: string, parent?: string): CachedExecuti
 });
 
 it('tracks additions, updates and deletions in its cache', () => {
-  let tell: (change: Change<CachedExecution>) => void = () => undefined;
-  const index = createRetentionIndex({ onChange: (handler) => (tell = handler) });
+  let emit: (change: Change<CachedExecution>) => void = () => undefined;
+  const index = createRetentionIndex({ onChange: (handler) => (emit = handler) });
   const [a, b, part] = [execution('a', 'p'), execution('b', 'p'), execution('part', 'q', 'a')];
-  for (const object of [a, b, part]) tell({ kind: 'set', object });
+  for (const object of [a, b, part]) emit({ kind: 'set', object });
   expect(index.plans()).toEqual(['ns/p', 'ns/q']);
   expect(index.ofPlan('ns/p')).toEqual([a, b]);
   expect(index.nestedIn('a')).toEqual([part]);
 
   const ended = { ...a, status: { phase: 'Succeeded' } };
-  tell({ kind: 'set', object: ended, previous: a });
+  emit({ kind: 'set', object: ended, previous: a });
   expect(index.ofPlan('ns/p').map(({ status }) => status?.phase)).toEqual([undefined, 'Succeeded']);
-  tell({ kind: 'set', object: execution('part', 'q'), previous: part });
+  emit({ kind: 'set', object: execution('part', 'q'), previous: part });
   expect(index.nestedIn('a')).toEqual([]);
 
-  tell({ kind: 'gone', object: ended });
-  tell({ kind: 'gone', object: b });
+  emit({ kind: 'gone', object: ended });
+  emit({ kind: 'gone', object: b });
   expect(index.plans()).toEqual(['ns/q']);
   expect(index.ofPlan('ns/p')).toEqual([]);
 });

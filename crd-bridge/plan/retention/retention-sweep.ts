@@ -1,13 +1,13 @@
 import { API_VERSION } from '../../../api/core/group.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import type { EventNote } from '../../core/events.js';
-import { pause, spread } from '../../core/pause.js';
+import { sleepUnlessAborted, addJitter } from '../../core/pause.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { deleteJudged } from '../../core/delete-judged.js';
-import { fieldsOf } from '../log-fields.js';
+import { deleteIfUnchanged } from '../../core/delete-judged.js';
+import { executionLogFields } from '../log-fields.js';
 import type { RetentionMetrics } from '../metrics/plan-metrics.js';
 import { createRetentionIndex } from './retention-index.js';
-import { planKeyOf, removable } from './retention.js';
+import { planKeyOf, findRemovableExecutions } from './retention.js';
 import type { RetentionDefaults, RetentionView } from './retention.js';
 
 export interface RetentionOptions {
@@ -32,10 +32,10 @@ export interface RetentionSweep {
 
 const EXECUTION = { apiVersion: API_VERSION, kind: 'DRPlanExecution' } as const;
 /** Maximum number of names in an Event. */
-const NAMED = 20;
+const MAX_NAMES_IN_EVENT = 20;
 
 /**
- * Creates the sweep that deletes what {@link removable} returns. Age is measured from `status.completionTime`, so
+ * Creates the sweep that deletes what {@link findRemovableExecutions} returns. Age is measured from `status.completionTime`, so
  * restarting the bridge does not affect it. Each deletion has preconditions on the UID and resourceVersion that were
  * evaluated, and only happens if the API server reports the plan as unlocked at that moment. Replicas that race get
  * Conflict or NotFound and move on.
@@ -64,11 +64,11 @@ export function createRetentionSweep(
       const plan = await kube.get<DRPlan>({ apiVersion: API_VERSION, kind: 'DRPlan', namespace, name });
       if (plan !== undefined) caches.plans.learn(plan);
       // Reevaluate to account for changes since the sweep began.
-      const due = removable(view, planKeyOf(execution), options.defaults, now());
+      const due = findRemovableExecutions(view, planKeyOf(execution), options.defaults, now());
       const isDue = due.some(
         ({ metadata }) => metadata.uid === uid && metadata.resourceVersion === resourceVersion,
       );
-      return isDue && deleteJudged(kube, EXECUTION, { ...execution.metadata, namespace });
+      return isDue && deleteIfUnchanged(kube, EXECUTION, { ...execution.metadata, namespace });
     });
   }
 
@@ -84,18 +84,18 @@ export function createRetentionSweep(
       const { phase, completionTime } = execution.status ?? {};
       removed.push(execution.metadata.name);
       options.metrics.removed();
-      log.info({ ...fieldsOf(execution), phase, completionTime }, 'removed a finished execution');
-      await pause(options.paceMs, signal);
+      log.info({ ...executionLogFields(execution), phase, completionTime }, 'removed a finished execution');
+      await sleepUnlessAborted(options.paceMs, signal);
     }
     const plan = view.plan(planKey);
-    if (removed.length > 0 && plan !== undefined) deps.events.record(plan, removalOf(removed));
+    if (removed.length > 0 && plan !== undefined) deps.events.record(plan, buildRemovalEvent(removed));
   }
 
   async function sweep(signal: AbortSignal): Promise<void> {
     if (!options.mayAct()) return;
     let count = 0;
     for (const planKey of index.plans()) {
-      const due = removable(view, planKey, options.defaults, now());
+      const due = findRemovableExecutions(view, planKey, options.defaults, now());
       count += due.length;
       if (due.length > 0) await sweepPlan(planKey, due, signal);
       if (signal.aborted) return;
@@ -110,19 +110,19 @@ export function createRetentionSweep(
         await sweep(signal).catch((error: unknown) => {
           log.warn({ err: error }, 'could not remove finished executions; retrying');
         });
-        await pause(spread(options.intervalMs), signal);
+        await sleepUnlessAborted(addJitter(options.intervalMs), signal);
       }
     },
   };
 }
 
 /** Builds the plan's Event about removed executions. */
-function removalOf(names: readonly string[]): EventNote {
+function buildRemovalEvent(names: readonly string[]): EventNote {
   const named = names
-    .slice(0, NAMED)
+    .slice(0, MAX_NAMES_IN_EVENT)
     .map((name) => `"${name}"`)
     .join(', ');
-  const more = names.length > NAMED ? ` and ${names.length - NAMED} more` : '';
+  const more = names.length > MAX_NAMES_IN_EVENT ? ` and ${names.length - MAX_NAMES_IN_EVENT} more` : '';
   return {
     type: 'Normal',
     reason: 'ExecutionsRemoved',

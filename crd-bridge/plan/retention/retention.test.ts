@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { DRPlan, DRPlanExecutionSpec, DRPlanExecutionStatus } from '../../../api/plan/types.js';
-import { planKeyOf, removable } from './retention.js';
+import { planKeyOf, findRemovableExecutions } from './retention.js';
 import type { RetentionDefaults } from './retention.js';
 import type { CachedExecution, ExecutionStub } from '../types.js';
 
@@ -45,7 +45,7 @@ const ended = (name: string, at: number, more: Case = {}): CachedExecution => ({
   },
   stub: { hasEffects: true, ...more.stub },
 });
-const standing = (name: string, at: number, more: Case = {}): CachedExecution =>
+const unreverted = (name: string, at: number, more: Case = {}): CachedExecution =>
   ended(name, at, { ...more, status: { revertedBy: undefined, ...more.status } });
 const running = (name: string, more: Case = {}): CachedExecution => {
   const { stub: _, ...execution } = ended(name, 50, {
@@ -55,7 +55,7 @@ const running = (name: string, more: Case = {}): CachedExecution => {
   return execution;
 };
 
-function names(
+function removableNames(
   executions: readonly CachedExecution[],
   plan: { spec?: Partial<DRPlan['spec']>; status?: DRPlan['status'] } | undefined,
   defaults: RetentionDefaults = {},
@@ -71,42 +71,44 @@ function names(
       executions.filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid)),
     plan: (key: string) => (key === 'ns/p' ? object : undefined),
   };
-  return removable(view, 'ns/p', defaults, NOW).map(({ metadata }) => metadata.name);
+  return findRemovableExecutions(view, 'ns/p', defaults, NOW).map(({ metadata }) => metadata.name);
 }
 
 const four = [ended('c', 3), ended('a', 1), ended('d', 4), ended('b', 2)];
 
 describe('retention', () => {
   it('removes nothing unless it is configured', () => {
-    expect(names(four, {})).toEqual([]);
-    expect(names(four, undefined)).toEqual([]);
+    expect(removableNames(four, {})).toEqual([]);
+    expect(removableNames(four, undefined)).toEqual([]);
   });
 
   it('removes executions over the limit, oldest first', () => {
-    expect(names(four, { spec: { historyLimit: 2 } })).toEqual(['a', 'b']);
-    expect(names(four, { spec: { historyLimit: 0 } })).toEqual(['a', 'b', 'c', 'd']);
-    expect(names(four, {}, { historyLimit: 3 })).toEqual(['a']);
-    expect(names(four, { spec: { historyLimit: 4 } }, { historyLimit: 1 })).toEqual([]);
+    expect(removableNames(four, { spec: { historyLimit: 2 } })).toEqual(['a', 'b']);
+    expect(removableNames(four, { spec: { historyLimit: 0 } })).toEqual(['a', 'b', 'c', 'd']);
+    expect(removableNames(four, {}, { historyLimit: 3 })).toEqual(['a']);
+    expect(removableNames(four, { spec: { historyLimit: 4 } }, { historyLimit: 1 })).toEqual([]);
   });
 
   it('removes executions past their TTL, taken from the execution, then the plan, then the default', () => {
     // `b` ended in minute 3, 57 minutes ago.
     const minutes = (n: number): number => n * 60;
-    expect(names(four, {}, { ttlMs: 57 * 60_000 })).toEqual(['a', 'b']);
-    expect(names(four, { spec: { ttlSecondsAfterFinished: minutes(58) } }, { ttlMs: 0 })).toEqual(['a']);
+    expect(removableNames(four, {}, { ttlMs: 57 * 60_000 })).toEqual(['a', 'b']);
+    expect(removableNames(four, { spec: { ttlSecondsAfterFinished: minutes(58) } }, { ttlMs: 0 })).toEqual([
+      'a',
+    ]);
     const own = [
       ended('short', 50, { spec: { ttlSecondsAfterFinished: minutes(9) } }),
       ended('long', 1, { spec: { ttlSecondsAfterFinished: minutes(100) } }),
     ];
-    expect(names(own, { spec: { ttlSecondsAfterFinished: minutes(58) } })).toEqual(['short']);
-    expect(names(own, undefined)).toEqual(['short']);
+    expect(removableNames(own, { spec: { ttlSecondsAfterFinished: minutes(58) } })).toEqual(['short']);
+    expect(removableNames(own, undefined)).toEqual(['short']);
   });
 
   it('skips executions that have no completion time or are terminating', () => {
-    const going = ended('going', 1);
-    going.metadata.deletionTimestamp = minute(5);
+    const terminating = ended('going', 1);
+    terminating.metadata.deletionTimestamp = minute(5);
     expect(
-      names([going, ended('odd', 1, { status: { completionTime: undefined } })], {
+      removableNames([terminating, ended('odd', 1, { status: { completionTime: undefined } })], {
         spec: { historyLimit: 0 },
       }),
     ).toEqual([]);
@@ -117,20 +119,20 @@ describe('retention keeps executions that are still needed [S5.29]', () => {
   const none = { spec: { historyLimit: 0 } };
 
   it('keeps the latest unreverted run, but not the runs that it supersedes', () => {
-    expect(names([standing('old', 1), standing('new', 2)], none)).toEqual(['old']);
-    expect(names([standing('old', 1), ended('undone', 2)], none)).toEqual(['undone']);
+    expect(removableNames([unreverted('old', 1), unreverted('new', 2)], none)).toEqual(['old']);
+    expect(removableNames([unreverted('old', 1), ended('undone', 2)], none)).toEqual(['undone']);
   });
 
   it('keeps every run that the latest one builds on, back to the last full run of the plan', () => {
     const chain = [
-      standing('before', 1),
-      standing('install', 2, { spec: { mode: 'Install' } }),
-      standing('upgrade', 3, { spec: { mode: 'Upgrade' } }),
-      standing('broken', 4, { status: { phase: 'Failed' } }),
-      standing('harmless', 5, { status: { phase: 'Failed' }, stub: { hasEffects: false } }),
-      standing('delete', 6, { spec: { mode: 'Delete' } }),
+      unreverted('before', 1),
+      unreverted('install', 2, { spec: { mode: 'Install' } }),
+      unreverted('upgrade', 3, { spec: { mode: 'Upgrade' } }),
+      unreverted('broken', 4, { status: { phase: 'Failed' } }),
+      unreverted('harmless', 5, { status: { phase: 'Failed' }, stub: { hasEffects: false } }),
+      unreverted('delete', 6, { spec: { mode: 'Delete' } }),
     ];
-    expect(names(chain, none)).toEqual(['before', 'harmless']);
+    expect(removableNames(chain, none)).toEqual(['before', 'harmless']);
   });
 
   it('keeps the run that status.executedBy of the plan names', () => {
@@ -139,51 +141,58 @@ describe('retention keeps executions that are still needed [S5.29]', () => {
       executedBy: { apiVersion: 'v1', kind: 'DRPlanExecution', name: 'old', uid: 'old' },
     };
     expect(
-      names([standing('older', 1), standing('old', 2), standing('new', 3)], { ...none, status }),
+      removableNames([unreverted('older', 1), unreverted('old', 2), unreverted('new', 3)], {
+        ...none,
+        status,
+      }),
     ).toEqual(['older']);
   });
 
   it('keeps a partially reverted run', () => {
-    const half = standing('half', 1, { stub: { isTouched: true } });
-    const whole = standing('whole', 2, { stub: { isTouched: true, hasEffects: false } });
-    expect(names([half, whole, standing('new', 3)], none)).toEqual(['whole']);
+    const half = unreverted('half', 1, { stub: { isTouched: true } });
+    const whole = unreverted('whole', 2, { stub: { isTouched: true, hasEffects: false } });
+    expect(removableNames([half, whole, unreverted('new', 3)], none)).toEqual(['whole']);
   });
 
   it('keeps all executions of a plan that is running or about to run', () => {
-    expect(names([...four, running('r')], none)).toEqual([]);
+    expect(removableNames([...four, running('r')], none)).toEqual([]);
     const currentExecution = { apiVersion: 'v1', kind: 'DRPlanExecution', name: 'x', uid: 'x' };
-    expect(names(four, { ...none, status: { currentExecution } })).toEqual([]);
+    expect(removableNames(four, { ...none, status: { currentExecution } })).toEqual([]);
   });
 
   it('keeps an execution whose history row is open', () => {
     const row = { name: 'a', uid: 'a', operationType: 'Execute', phase: 'Running' };
-    expect(names(four, { ...none, status: { executionHistory: [row] } })).toEqual(['b', 'c', 'd']);
+    expect(removableNames(four, { ...none, status: { executionHistory: [row] } })).toEqual(['b', 'c', 'd']);
   });
 
   it.each(['Declared', 'StopUnconfirmed', 'Foreign'] as const)(
     'keeps an execution that is marked %s',
     (kept) => {
-      expect(names([ended('a', 1, { stub: { kept } }), ended('b', 2)], none)).toEqual(['b']);
+      expect(removableNames([ended('a', 1, { stub: { kept } }), ended('b', 2)], none)).toEqual(['b']);
     },
   );
 
   it('removes a nested execution with its parent, and keeps the parent while the nested one is needed', () => {
     const part = (more: Case = {}) => ended('part', 1, { owner: 'a', ...more, spec: { planRef: 'q' } });
-    expect(names([...four, part()], none)).toEqual(['a', 'b', 'c', 'd']);
-    expect(names([...four, part({ status: { revertedBy: undefined } })], none)).toEqual(['b', 'c', 'd']);
-    expect(names([...four, running('part', { owner: 'a', spec: { planRef: 'q' } })], none)).toEqual([
+    expect(removableNames([...four, part()], none)).toEqual(['a', 'b', 'c', 'd']);
+    expect(removableNames([...four, part({ status: { revertedBy: undefined } })], none)).toEqual([
+      'b',
+      'c',
+      'd',
+    ]);
+    expect(removableNames([...four, running('part', { owner: 'a', spec: { planRef: 'q' } })], none)).toEqual([
       'b',
       'c',
       'd',
     ]);
     // The retention settings of its own plan never remove a nested execution separately.
-    expect(names([ended('part', 1, { owner: 'gone' })], none)).toEqual([]);
+    expect(removableNames([ended('part', 1, { owner: 'gone' })], none)).toEqual([]);
   });
 });
 
 it('evaluates thousands of executions of one plan quickly', () => {
-  const many = Array.from({ length: 5000 }, (_, index) => standing(`e${index}`, index / 100));
+  const many = Array.from({ length: 5000 }, (_, index) => unreverted(`e${index}`, index / 100));
   const began = performance.now();
-  expect(names(many, { spec: { historyLimit: 0 } })).toHaveLength(4999);
+  expect(removableNames(many, { spec: { historyLimit: 0 } })).toHaveLength(4999);
   expect(performance.now() - began).toBeLessThan(10_000);
 });

@@ -4,8 +4,8 @@
  */
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlan } from '../../../api/plan/types.js';
-import { rowOf } from '../lock/history.js';
-import { executedByOf } from '../lock/plan-state.js';
+import { findHistoryEntry } from '../lock/history.js';
+import { findExecutionInEffect } from '../lock/plan-state.js';
 import type { CachedExecution } from '../types.js';
 
 /** The limits that apply if neither the execution nor the plan sets one. An absent limit keeps executions forever. */
@@ -34,19 +34,19 @@ export const planKeyOf = ({ metadata, spec }: CachedExecution): string =>
  *
  * @param now milliseconds since the Unix epoch
  */
-export function removable(
+export function findRemovableExecutions(
   view: RetentionView,
   planKey: string,
   defaults: RetentionDefaults,
   now: number,
 ): CachedExecution[] {
-  const due = dueOf(view.ofPlan(planKey), view.plan(planKey), defaults, now);
+  const due = findExpired(view.ofPlan(planKey), view.plan(planKey), defaults, now);
   if (due.length === 0) return due;
-  const isNeeded = judge(view);
+  const isNeeded = createIsNeeded(view);
   return due.filter((execution) => !isNeeded(execution));
 }
 
-function dueOf(
+function findExpired(
   executions: readonly CachedExecution[],
   plan: DRPlan | undefined,
   defaults: RetentionDefaults,
@@ -54,43 +54,43 @@ function dueOf(
 ): CachedExecution[] {
   const limit = plan?.spec.historyLimit ?? defaults.historyLimit;
   const planTtl = plan?.spec.ttlSecondsAfterFinished;
-  const isAsked =
+  const hasLimit =
     limit !== undefined ||
     planTtl !== undefined ||
     defaults.ttlMs !== undefined ||
     executions.some(({ spec }) => spec.ttlSecondsAfterFinished !== undefined);
-  if (!isAsked) return [];
+  if (!hasLimit) return [];
   return (
     executions
       // A nested execution is garbage-collected with its parent.
-      .filter((execution) => isOver(execution) && !hasOwner(execution))
-      .sort((a, b) => endOf(b) - endOf(a))
+      .filter((execution) => isFinished(execution) && !hasOwner(execution))
+      .sort((a, b) => completedAt(b) - completedAt(a))
       .filter((execution, index) => {
         if (limit !== undefined && index >= limit) return true;
         const seconds = execution.spec.ttlSecondsAfterFinished ?? planTtl;
         const ttl = seconds === undefined ? defaults.ttlMs : seconds * 1000;
-        return ttl !== undefined && endOf(execution) + ttl <= now;
+        return ttl !== undefined && completedAt(execution) + ttl <= now;
       })
       .reverse()
   );
 }
 
 /** Whether the execution is terminal, has a completion time and is not already being deleted. */
-const isOver = ({ status, metadata, stub }: CachedExecution): boolean =>
+const isFinished = ({ status, metadata, stub }: CachedExecution): boolean =>
   isTerminalExecution(status?.phase) &&
   stub !== undefined &&
   metadata.deletionTimestamp === undefined &&
   !Number.isNaN(Date.parse(status?.completionTime ?? ''));
 
-const endOf = ({ status }: CachedExecution): number => Date.parse(status?.completionTime ?? '');
+const completedAt = ({ status }: CachedExecution): number => Date.parse(status?.completionTime ?? '');
 const hasOwner = ({ metadata }: CachedExecution): boolean =>
   metadata.ownerReferences?.some(({ controller }) => controller === true) === true;
 
 /** Returns a predicate for executions that may still be needed. These are kept regardless of the limits. */
-function judge(view: RetentionView): (execution: CachedExecution) => boolean {
-  const plans = new Map<string, { isBusy: boolean; standing: ReadonlySet<string> }>();
+function createIsNeeded(view: RetentionView): (execution: CachedExecution) => boolean {
+  const plans = new Map<string, { isBusy: boolean; inEffectUids: ReadonlySet<string> }>();
 
-  function factsOf(key: string): { isBusy: boolean; standing: ReadonlySet<string> } {
+  function factsOf(key: string): { isBusy: boolean; inEffectUids: ReadonlySet<string> } {
     let facts = plans.get(key);
     if (facts === undefined) {
       const executions = view.ofPlan(key);
@@ -99,7 +99,7 @@ function judge(view: RetentionView): (execution: CachedExecution) => boolean {
       const isBusy =
         view.plan(key)?.status?.currentExecution !== undefined ||
         executions.some(({ status }) => !isTerminalExecution(status?.phase));
-      facts = { isBusy, standing: standing(executions) };
+      facts = { isBusy, inEffectUids: findExecutionsInEffect(executions) };
       plans.set(key, facts);
     }
     return facts;
@@ -108,14 +108,14 @@ function judge(view: RetentionView): (execution: CachedExecution) => boolean {
   return function isNeeded(execution): boolean {
     const { metadata, stub } = execution;
     const { uid = '', name } = metadata;
-    if (!isOver(execution) || stub?.kept !== undefined) return true;
+    if (!isFinished(execution) || stub?.kept !== undefined) return true;
     const key = planKeyOf(execution);
     const facts = factsOf(key);
-    if (facts.isBusy || facts.standing.has(uid) || isPartlyUndone(execution)) return true;
+    if (facts.isBusy || facts.inEffectUids.has(uid) || isPartlyUndone(execution)) return true;
     const plan = view.plan(key)?.status;
-    const row = rowOf(plan?.executionHistory, uid);
+    const row = findHistoryEntry(plan?.executionHistory, uid);
     if (row !== undefined && !isTerminalExecution(row.phase)) return true;
-    const inEffect = executedByOf(plan);
+    const inEffect = findExecutionInEffect(plan);
     if (
       inEffect !== undefined &&
       (inEffect.uid === undefined ? inEffect.name === name : inEffect.uid === uid)
@@ -135,20 +135,20 @@ const isPartlyUndone = ({ status, stub }: CachedExecution): boolean =>
  * reverted and the earlier runs it builds on, back to the last successful run of the whole plan. That run supersedes
  * everything before it.
  */
-function standing(executions: readonly CachedExecution[]): Set<string> {
+function findExecutionsInEffect(executions: readonly CachedExecution[]): Set<string> {
   const found = new Set<string>();
   const runs = executions
     .filter(({ spec, status }) => spec.operationType === 'Execute' && status?.revertedBy === undefined)
-    .sort((a, b) => startOf(b) - startOf(a));
+    .sort((a, b) => startedAt(b) - startedAt(a));
   for (const { metadata, spec, status, stub } of runs) {
     const hasSucceeded = status?.phase === 'Succeeded';
     if (!hasSucceeded && stub?.hasEffects !== true) continue;
     found.add(metadata.uid ?? '');
-    const isWhole = spec.mode === undefined || spec.mode === 'Install';
-    if (hasSucceeded && isWhole) break;
+    const isFullRun = spec.mode === undefined || spec.mode === 'Install';
+    if (hasSucceeded && isFullRun) break;
   }
   return found;
 }
 
-const startOf = ({ status, metadata }: CachedExecution): number =>
+const startedAt = ({ status, metadata }: CachedExecution): number =>
   Date.parse(status?.startTime ?? metadata.creationTimestamp ?? '');

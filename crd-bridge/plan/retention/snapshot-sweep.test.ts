@@ -22,7 +22,7 @@ const revision = (name: string, more: Partial<KubeMeta> = {}): KubeMeta => ({
   ...more,
 });
 
-function rig(options: {
+function setup(options: {
   revisions: KubeMeta[];
   named?: string[];
   busy?: string[];
@@ -73,7 +73,7 @@ function rig(options: {
 const owners = [{ apiVersion: API_VERSION, kind: 'DRPlanExecution', name: 'x', uid: 'x' }];
 
 it('removes only unreferenced snapshots that have been unused for an hour [S5.19]', async () => {
-  const { sweep, removed } = rig({
+  const { sweep, removed } = setup({
     revisions: [
       revision('old'),
       revision('old-1', { labels: { [LABELS.snapshot]: 'old', [LABELS.plan]: 'plan-old' } }),
@@ -93,7 +93,7 @@ it('removes only unreferenced snapshots that have been unused for an hour [S5.19
 });
 
 it('keeps a snapshot that a run started to use after it was evaluated', async () => {
-  const { sweep, removed } = rig({
+  const { sweep, removed } = setup({
     revisions: [revision('a'), revision('b')],
     meanwhile: ([first]) => {
       first!.resourceVersion = '2';
@@ -104,7 +104,7 @@ it('keeps a snapshot that a run started to use after it was evaluated', async ()
 });
 
 it('removes nothing while the start gate is closed', async () => {
-  const { sweep, removed } = rig({ revisions: [revision('a')], closed: true });
+  const { sweep, removed } = setup({ revisions: [revision('a')], closed: true });
   await sweep();
   expect(removed).toEqual([]);
 });

@@ -4,10 +4,10 @@ import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeMeta, KubeObject } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
-import { pause, spread } from '../../core/pause.js';
+import { sleepUnlessAborted, addJitter } from '../../core/pause.js';
 import { REVISION_TYPE } from '../start/revisions.js';
 import type { DrDeps } from '../types.js';
-import { deleteJudged } from '../../core/delete-judged.js';
+import { deleteIfUnchanged } from '../../core/delete-judged.js';
 
 export interface SnapshotSweepOptions {
   /** How long an unreferenced snapshot is kept after its last use, in milliseconds. */
@@ -49,16 +49,16 @@ export function createSnapshotSweep(
     if (!options.mayAct()) return;
     const unused = await findUnused(kube, now() - options.unusedMs, signal);
     for (const [namespace, revisions] of unused) {
-      const named = await namedIn(kube, namespace, signal);
-      const busy = busyIn(caches.plans.list(), namespace);
+      const referenced = await listReferencedSnapshots(kube, namespace, signal);
+      const busy = listLockedPlans(caches.plans.list(), namespace);
       let removed = 0;
       for (const revision of revisions) {
         if (signal.aborted || !options.mayAct()) return;
         const { [LABELS.snapshot]: digest = '', [LABELS.plan]: plan = '' } = revision.labels ?? {};
-        if (named.has(digest) || busy.has(plan)) continue;
-        if (!(await deleteJudged(kube, REVISION_TYPE, revision))) continue;
+        if (referenced.has(digest) || busy.has(plan)) continue;
+        if (!(await deleteIfUnchanged(kube, REVISION_TYPE, revision))) continue;
         removed += 1;
-        await pause(options.paceMs, signal);
+        await sleepUnlessAborted(options.paceMs, signal);
       }
       if (removed > 0) {
         log.info({ namespace, revisions: removed }, 'removed snapshots that no execution references');
@@ -70,7 +70,7 @@ export function createSnapshotSweep(
     sweep,
     async run(signal) {
       while (!signal.aborted) {
-        await pause(spread(options.intervalMs), signal);
+        await sleepUnlessAborted(addJitter(options.intervalMs), signal);
         if (signal.aborted) return;
         await sweep(signal).catch((error: unknown) => {
           if (!signal.aborted) log.warn({ err: error }, 'could not remove unused snapshots; retrying');
@@ -95,7 +95,7 @@ async function findUnused(
   for await (const { items } of listPages<KubeObject>(kube, REVISION_TYPE, selection)) {
     for (const { metadata } of items) {
       if (!isUnused(metadata, before)) continue;
-      const kept = judgedPart(metadata);
+      const kept = pickDeletionMetadata(metadata);
       found.set(kept.namespace, [...(found.get(kept.namespace) ?? []), kept]);
     }
   }
@@ -112,7 +112,7 @@ function isUnused(
 }
 
 /** Keeps only the metadata that a deletion needs, because thousands of entries may be held in memory. */
-function judgedPart({
+function pickDeletionMetadata({
   name,
   namespace = '',
   uid,
@@ -129,22 +129,26 @@ function judgedPart({
 }
 
 /** Returns the `snapshot` label values that the executions in a namespace reference. */
-async function namedIn(kube: KubeClient, namespace: string, signal: AbortSignal): Promise<Set<string>> {
-  const named = new Set<string>();
+async function listReferencedSnapshots(
+  kube: KubeClient,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<Set<string>> {
+  const referenced = new Set<string>();
   const type = { apiVersion: API_VERSION, kind: 'DRPlanExecution' };
   for await (const { items } of listPages<DRPlanExecution>(kube, type, { namespace, signal })) {
     for (const { status } of items) {
-      if (status?.snapshotRef !== undefined) named.add(snapshotLabel(status.snapshotRef.digest));
+      if (status?.snapshotRef !== undefined) referenced.add(snapshotLabel(status.snapshotRef.digest));
     }
   }
-  return named;
+  return referenced;
 }
 
 /**
  * Returns the `plan` label values of locked plans. The lock holder may have been force-deleted while its run is still
  * active and reading the snapshot.
  */
-const busyIn = (plans: readonly DRPlan[], namespace: string): Set<string> =>
+const listLockedPlans = (plans: readonly DRPlan[], namespace: string): Set<string> =>
   new Set(
     plans
       .filter(

@@ -1,13 +1,13 @@
-import { verbsFor } from '../../../api/plan/authority.js';
+import { verbsForExecution } from '../../../api/plan/authority.js';
 import type { PlanVerb } from '../../../api/plan/authority.js';
 import { API_VERSION } from '../../../api/core/group.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
-import { accountOf } from '../start/account.js';
-import { Refused } from '../start/refused.js';
+import { resolvePlanServiceAccount } from '../start/account.js';
+import { StartRejectedError } from '../start/refused.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
 /** The permissions that the requester of an execution needs. */
-export interface Acting {
+export interface RequiredAccess {
   /** Any one of these verbs is sufficient. */
   verbs: PlanVerb[];
   /** A service account in the plan's namespace, or undefined for the controller's own identity. */
@@ -20,11 +20,11 @@ export interface Acting {
  *
  * @returns undefined if the execution cannot run. The start reports the reason more precisely.
  */
-export async function actingOf(
+export async function resolveRequiredAccess(
   { kube, snapshots, settings }: Pick<DrDeps, 'kube' | 'snapshots' | 'settings'>,
   execution: DRPlanExecution,
   plan: DRPlan,
-): Promise<Acting | undefined> {
+): Promise<RequiredAccess | undefined> {
   const { operationType, revertExecutionRef = '' } = execution.spec;
   const { name, namespace = 'default' } = plan.metadata;
   let target: CachedExecution | undefined;
@@ -45,11 +45,11 @@ export async function actingOf(
   }
   try {
     return {
-      verbs: verbsFor(execution.spec, target?.spec.runMode),
-      account: accountOf({ name, spec: plan.spec }, settings, undone),
+      verbs: verbsForExecution(execution.spec, target?.spec.runMode),
+      account: resolvePlanServiceAccount({ name, spec: plan.spec }, settings, undone),
     };
   } catch (error) {
-    if (error instanceof Refused) return undefined;
+    if (error instanceof StartRejectedError) return undefined;
     throw error;
   }
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { ApprovalState } from '../../../api/plan/actions/approval-answers.js';
-import { readAnswers } from '../status/answers.js';
+import { parseRecordedAnswers } from '../status/answers.js';
 import { stampAnswer } from './answers.js';
 import type { ReviewRequest } from '../../core/review.js';
 
@@ -60,7 +60,7 @@ function review(
 }
 
 const recordOf = (result: ReturnType<typeof review>) =>
-  'stamps' in result ? readAnswers(result.stamps[approvals]) : [];
+  'stamps' in result ? parseRecordedAnswers(result.stamps[approvals]) : [];
 
 describe('an answer to an approval', () => {
   it('is recorded with its author, and its annotation is cleared for the next answer', () => {
@@ -111,8 +111,8 @@ describe('an answer to an approval', () => {
 });
 
 it('reads only well-formed, verified records', () => {
-  expect(readAnswers('no json')).toEqual([]);
-  expect(readAnswers('{"a":1}')).toEqual([]);
+  expect(parseRecordedAnswers('no json')).toEqual([]);
+  expect(parseRecordedAnswers('{"a":1}')).toEqual([]);
   const good = {
     id: 'i',
     at: '0/0/0',
@@ -123,6 +123,6 @@ it('reads only well-formed, verified records', () => {
     verified: true,
   };
   expect(
-    readAnswers(JSON.stringify([good, { ...good, verified: false }, { ...good, decision: 'x' }, 1])),
+    parseRecordedAnswers(JSON.stringify([good, { ...good, verified: false }, { ...good, decision: 'x' }, 1])),
   ).toEqual([good]);
 });

@@ -1,10 +1,14 @@
 import { randomUUID } from 'node:crypto';
-import { findPending, readAnswer, refuseAnswer } from '../../../api/plan/actions/approval-answers.js';
+import {
+  findPendingApproval,
+  parseApprovalAnnotation,
+  validateApprovalAnswer,
+} from '../../../api/plan/actions/approval-answers.js';
 import type { ApprovalAnswer } from '../../../api/plan/actions/approval-answers.js';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { StageStatus } from '../../../api/plan/types.js';
-import { readAnswers } from '../status/answers.js';
-import { refusedBy } from '../../core/review.js';
+import { parseRecordedAnswers } from '../status/answers.js';
+import { forbiddenResponse } from '../../core/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
 
 /** Maximum number of answers stored on one execution. A run needs far fewer. */
@@ -32,12 +36,12 @@ export function stampAnswer(
   if (first === undefined) return { stamps, isNew: false };
   if (second !== undefined) return refuse('approve and reject were both set; set only one of them');
   const [key, decision] = first;
-  const { at, comment } = readAnswer(annotations[key] ?? '');
+  const { at, comment } = parseApprovalAnnotation(annotations[key] ?? '');
   const status = object.status as { stageStatuses?: StageStatus[] } | undefined;
-  const pending = findPending(status?.stageStatuses ?? [], at);
+  const pending = findPendingApproval(status?.stageStatuses ?? [], at);
   if ('problem' in pending) return refuse(pending.problem);
 
-  const known = readAnswers(before[approvals]);
+  const known = parseRecordedAnswers(before[approvals]);
   const allowed = pending.state.approvers.groups ?? [];
   const answer: ApprovalAnswer = {
     id: randomUUID(),
@@ -50,7 +54,7 @@ export function stampAnswer(
     time: new Date().toISOString(),
     verified: true,
   };
-  const refused = refuseAnswer(pending.state, answer, before[requestedBy]);
+  const refused = validateApprovalAnswer(pending.state, answer, before[requestedBy]);
   if (refused !== undefined) return refuse(refused);
   if (known.length >= MAX_ANSWERS) return refuse(`the execution already has ${known.length} answers`);
   return {
@@ -60,5 +64,5 @@ export function stampAnswer(
 }
 
 const refuse = (message: string): { refused: ReviewResponse } => ({
-  refused: refusedBy({ reason: 'ApprovalRefused', message }),
+  refused: forbiddenResponse({ reason: 'ApprovalRefused', message }),
 });

@@ -2,29 +2,29 @@ import { expect, it } from 'vitest';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { RawRequest } from '../../../kube/transport.js';
-import { createAuthority } from './authority.js';
+import { createPlanAuthorizer } from './authority.js';
 import type { AuthorizationMode } from './authority.js';
 
 const plan = { namespace: 'shop', name: 'switch' };
 
 /** A fake API server that records access reviews and allows the given verbs. */
 function server(allowed: readonly string[], mode: AuthorizationMode = 'Enforce') {
-  const asked: unknown[] = [];
+  const reviews: unknown[] = [];
   const kube = {
     raw: ({ body }: RawRequest) => {
       const { spec } = body as { spec: { resourceAttributes: { verb: string } } };
-      asked.push(spec);
+      reviews.push(spec);
       return Promise.resolve({ status: { allowed: allowed.includes(spec.resourceAttributes.verb) } });
     },
   } as unknown as KubeClient;
-  return { asked, authority: createAuthority(kube, mode) };
+  return { asked: reviews, authority: createPlanAuthorizer(kube, mode) };
 }
 
 it('sends all known user attributes in the access review', async () => {
-  const { asked, authority } = server(['execute']);
+  const { asked: reviews, authority } = server(['execute']);
   const alice = { user: 'alice', uid: 'u', groups: ['ops', ' ', ''], extra: { scopes: ['a'] } };
   expect(await authority.onPlan(alice, ['execute'], plan)).toBeUndefined();
-  expect(asked).toEqual([
+  expect(reviews).toEqual([
     {
       user: 'alice',
       uid: 'u',
@@ -60,15 +60,15 @@ it.each(['use', 'impersonate'])('lets a user with the verb %s use a service acco
 });
 
 it.each(['', ' ', '\n'])('denies the blank username %j, regardless of its groups [SEC1]', async (user) => {
-  const { asked, authority } = server(['execute']);
+  const { asked: reviews, authority } = server(['execute']);
   const subject = { user, groups: ['system:masters'] };
   expect(await authority.onPlan(subject, ['execute'], plan)).toMatchObject({ reason: 'NotAuthorized' });
-  expect(asked).toEqual([]);
+  expect(reviews).toEqual([]);
 });
 
 it('fails closed when the API server does not respond', async () => {
   const error = new KubeError('down', { code: 0, reason: 'Unreachable' });
   const kube = { raw: () => Promise.reject(error) } as unknown as KubeClient;
-  const authority = createAuthority(kube, 'Enforce');
+  const authority = createPlanAuthorizer(kube, 'Enforce');
   await expect(authority.onPlan({ user: 'alice' }, ['execute'], plan)).rejects.toBe(error);
 });

@@ -4,16 +4,16 @@ import { ACCOUNT_VERBS, PLAN_RESOURCE } from '../../../api/plan/authority.js';
 import type { PlanVerb } from '../../../api/plan/authority.js';
 import { PLURALS } from '../../../api/core/group.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { createAccess } from '../../core/access.js';
+import { createAccessChecker } from '../../core/access.js';
 import type { Subject } from '../../core/access.js';
-import { refusedBy } from '../../core/review.js';
+import { forbiddenResponse } from '../../core/review.js';
 import type { ReviewResponse } from '../../core/review.js';
 
 /** How an unauthorized request is handled: rejected, admitted with a warning, or not checked. */
 export type AuthorizationMode = 'Enforce' | 'Warn' | 'Off';
 
 /** Authorizes users for operations on plans. */
-export interface Authority {
+export interface PlanAuthorizer {
   readonly mode: AuthorizationMode;
   /** Returns a rejection unless the subject has at least one of the verbs on the plan. */
   onPlan(
@@ -41,10 +41,10 @@ export interface Authority {
 }
 
 /** Creates an authorizer that queries the API server on every call. */
-export function createAuthority(kube: KubeClient, mode: AuthorizationMode): Authority {
-  const may = createAccess(kube);
+export function createPlanAuthorizer(kube: KubeClient, mode: AuthorizationMode): PlanAuthorizer {
+  const may = createAccessChecker(kube);
 
-  async function any(
+  async function mayAny(
     subject: Subject,
     verbs: readonly string[],
     on: { group: string; resource: string; namespace: string; name: string },
@@ -57,7 +57,7 @@ export function createAuthority(kube: KubeClient, mode: AuthorizationMode): Auth
     mode,
     async onPlan(subject, verbs, { namespace, name }) {
       if (mode === 'Off') return undefined;
-      if (await any(subject, verbs, { ...PLAN_RESOURCE, namespace, name })) return undefined;
+      if (await mayAny(subject, verbs, { ...PLAN_RESOURCE, namespace, name })) return undefined;
       const wanted = verbs.map((verb) => `"${verb}"`).join(' or ');
       return {
         reason: 'NotAuthorized',
@@ -66,7 +66,7 @@ export function createAuthority(kube: KubeClient, mode: AuthorizationMode): Auth
     },
     async useAccount(subject, { namespace, name }, plan) {
       if (mode === 'Off') return undefined;
-      if (await any(subject, ACCOUNT_VERBS, { group: '', resource: 'serviceaccounts', namespace, name })) {
+      if (await mayAny(subject, ACCOUNT_VERBS, { group: '', resource: 'serviceaccounts', namespace, name })) {
         return undefined;
       }
       return {
@@ -88,7 +88,7 @@ export function createAuthority(kube: KubeClient, mode: AuthorizationMode): Auth
     async readWorkflow(subject, { namespace, name }, plan) {
       if (mode === 'Off') return undefined;
       const { group } = PLAN_RESOURCE;
-      if (await any(subject, ['get'], { group, resource: PLURALS.DRWorkflow, namespace, name }))
+      if (await mayAny(subject, ['get'], { group, resource: PLURALS.DRWorkflow, namespace, name }))
         return undefined;
       return {
         reason: 'NotAuthorized',
@@ -99,13 +99,13 @@ export function createAuthority(kube: KubeClient, mode: AuthorizationMode): Auth
 }
 
 /** Applies a rejection to a response according to the authorization mode. */
-export function withAuthority(
+export function applyAuthorization(
   mode: AuthorizationMode,
   refusal: Refusal | undefined,
   response: ReviewResponse,
 ): ReviewResponse {
   if (refusal === undefined || mode === 'Off' || !response.allowed) return response;
-  if (mode === 'Enforce') return refusedBy(refusal, response.warnings);
+  if (mode === 'Enforce') return forbiddenResponse(refusal, response.warnings);
   return {
     ...response,
     warnings: [`would be refused with --authorization=Enforce: ${refusal.message}`, ...response.warnings],

@@ -9,19 +9,19 @@ import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { Shape } from '../../../api/core/shape.js';
 import type { DRPlan, DRWorkflow } from '../../../api/plan/types.js';
 import { validatePlan, validateWorkflow } from '../../../api/plan/validate/index.js';
-import { problemsByDefinitions } from '../../../client/runs/known-definitions.js';
+import { validateAgainstClusterSchemas } from '../../../client/runs/known-definitions.js';
 import type { OpenApi } from '../../../kube/openapi.js';
-import { checkFits, isSurelySmall } from '../start/fits.js';
-import { references } from '../kinds/plan-references.js';
+import { checkRunFitsPayloadLimit, isSnapshotSmall } from '../start/fits.js';
+import { listWorkflowRefs } from '../kinds/plan-references.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
 import type { WorkflowKind } from '../kinds/dr-workflow.js';
 import type { DrDeps, DrSettings } from '../types.js';
 import { subjectOf } from '../../core/access.js';
-import { withAuthority } from './authority.js';
-import type { Authority } from './authority.js';
-import type { Lookups } from './lookups.js';
-import { overrideWarnings } from './override-warnings.js';
-import { refusedBy, responseTo, warningsOf } from '../../core/review.js';
+import { applyAuthorization } from './authority.js';
+import type { PlanAuthorizer } from './authority.js';
+import type { ReviewLookups } from './lookups.js';
+import { findOverrideWarnings } from './override-warnings.js';
+import { forbiddenResponse, responseForProblems, warningsOf } from '../../core/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
 
 export interface DefinitionDeps {
@@ -31,8 +31,8 @@ export interface DefinitionDeps {
   workflows: WorkflowKind;
   plans: PlanKind;
   settings: Pick<DrSettings, 'defaultServiceAccount' | 'controllerIdentity'>;
-  lookups: Lookups;
-  authority: Authority;
+  lookups: ReviewLookups;
+  authority: PlanAuthorizer;
   /** The OpenAPI schemas of the cluster's kinds. */
   openApi: OpenApi<Map<string, Shape>>;
 }
@@ -41,14 +41,14 @@ export interface DefinitionDeps {
  * Problems that depend on objects that may not exist yet, or on the installation's configuration. Objects can be
  * applied in any order, so admission only warns about these. They still make the plan Invalid in its status.
  */
-const CIRCUMSTANCES: ReadonlySet<string> = new Set([
+const WARNING_ONLY_REASONS: ReadonlySet<string> = new Set([
   'WorkflowNotFound',
   'NoServiceAccount',
   'NestedPlanNotFound',
   'NestedPlanInvalid',
 ]);
 /** Problems that involve other plans, whose cached versions may be stale. */
-const ABOUT_PLANS: ReadonlySet<string> = new Set([
+const NESTED_PLAN_REASONS: ReadonlySet<string> = new Set([
   'NestedPlanNotFound',
   'NestedPlanInvalid',
   'PlanCycle',
@@ -58,7 +58,7 @@ const ABOUT_PLANS: ReadonlySet<string> = new Set([
 const PLANS_BUDGET_MS = 50;
 
 /** Time budget for checking a workflow's manifests against their OpenAPI schemas. */
-const DEFINITIONS_BUDGET_MS = 500;
+const SCHEMA_BUDGET_MS = 500;
 
 /**
  * Reviews a workflow with the bridge's own validation and against the OpenAPI schemas of the objects that it writes.
@@ -70,13 +70,15 @@ export async function reviewWorkflow(
 ): Promise<ReviewResponse> {
   const problems = validateWorkflow(object);
   // An unchanged spec is not revalidated against schemas that may have changed since it was stored.
-  const isJudged =
+  const shouldCheckFields =
     errorsOf(problems).length === 0 && !isDeepStrictEqual(request.oldObject?.spec, object.spec);
-  const response = responseTo(isJudged ? [...problems, ...(await checkFields(deps, object))] : problems);
+  const response = responseForProblems(
+    shouldCheckFields ? [...problems, ...(await checkFields(deps, object))] : problems,
+  );
   if (!response.allowed || request.operation !== 'UPDATE') return response;
   return {
     ...response,
-    warnings: [...warnUsers(deps, object as unknown as DRWorkflow), ...response.warnings],
+    warnings: [...warnAboutAffectedPlans(deps, object as unknown as DRWorkflow), ...response.warnings],
   };
 }
 
@@ -86,7 +88,7 @@ export async function reviewWorkflow(
  */
 async function checkFields({ openApi, log }: DefinitionDeps, object: ReviewedObject): Promise<Problem[]> {
   try {
-    return await problemsByDefinitions(object as unknown as DRWorkflow, openApi, DEFINITIONS_BUDGET_MS);
+    return await validateAgainstClusterSchemas(object as unknown as DRWorkflow, openApi, SCHEMA_BUDGET_MS);
   } catch (error) {
     log.warn({ err: error }, 'could not check the manifests of a workflow against their OpenAPI schemas');
     return [];
@@ -102,22 +104,23 @@ export async function reviewPlan(
   // Only the spec is new. The status belongs to the stored object.
   const plan = object as unknown as DRPlan;
   await deps.lookups.learnWorkflows(plan, false);
-  let problems = check(deps, plan);
+  let problems = findAdmissionProblems(deps, plan);
   if (errorsOf(problems).some((problem) => problem.path.includes('workflow'))) {
     await deps.lookups.learnWorkflows(plan, true);
-    problems = check(deps, plan);
+    problems = findAdmissionProblems(deps, plan);
   }
-  if (problems.some(({ reason }) => ABOUT_PLANS.has(reason))) {
+  if (problems.some(({ reason }) => NESTED_PLAN_REASONS.has(reason))) {
     await deps.lookups.learnNestedPlans(plan);
-    problems = check(deps, plan);
+    problems = findAdmissionProblems(deps, plan);
   }
   const tooLarge = errorsOf(problems).length === 0 ? checkPlanFits(deps, plan) : undefined;
-  if (tooLarge !== undefined) return refusedBy(tooLarge, warningsOf(problems));
+  if (tooLarge !== undefined) return forbiddenResponse(tooLarge, warningsOf(problems));
   const unauthorized =
     (await checkAccountUse(deps, request, plan)) ?? (await checkForeignWorkflows(deps, request, plan));
-  const response = withAuthority(deps.authority.mode, unauthorized, responseTo(problems));
+  const response = applyAuthorization(deps.authority.mode, unauthorized, responseForProblems(problems));
   if (!response.allowed) return response;
-  if (unauthorized === undefined) response.warnings.push(...warningsOf(await overrideWarnings(deps, plan)));
+  if (unauthorized === undefined)
+    response.warnings.push(...warningsOf(await findOverrideWarnings(deps, plan)));
   const holder = (request.oldObject as DRPlan | undefined)?.status?.currentExecution?.name;
   if (holder === undefined) return response;
   const busy = `execution "${holder}" continues with the plan as it was when it started; this change applies from the next execution`;
@@ -137,8 +140,8 @@ function checkPlanFits({ caches }: DefinitionDeps, plan: DRPlan): Refusal | unde
     },
     lookup: (namespace, name) => caches.workflows.get(namespace, name),
   });
-  if (missing.length > 0 || isSurelySmall(snapshot) || !compileRun({ snapshot }).ok) return undefined;
-  return checkFits(snapshot);
+  if (missing.length > 0 || isSnapshotSmall(snapshot) || !compileRun({ snapshot }).ok) return undefined;
+  return checkRunFitsPayloadLimit(snapshot);
 }
 
 /** The author of a plan controls what its service account does, so they must be allowed to use that account. */
@@ -154,7 +157,7 @@ async function checkAccountUse(
 }
 
 /** Maximum number of workflows in other namespaces that one review checks. Each needs one request. */
-const MAX_READ = 20;
+const MAX_FOREIGN_WORKFLOWS = 20;
 
 /**
  * A plan copies its workflows into snapshots and statuses that are readable in its own namespace, so its author must be
@@ -168,39 +171,41 @@ async function checkForeignWorkflows(
   const keyOf = ({ namespace, name }: { namespace: string; name: string }): string => `${namespace}/${name}`;
   const named = (object: unknown): Map<string, { namespace: string; name: string }> =>
     new Map(
-      references(object as DRPlan)
+      listWorkflowRefs(object as DRPlan)
         .filter(({ namespace }) => namespace !== request.namespace)
         .map((ref) => [keyOf(ref), ref]),
     );
   const before = request.oldObject === undefined ? new Map<string, unknown>() : named(request.oldObject);
-  const asked = [...named(plan)].filter(([key]) => !before.has(key)).map(([, ref]) => ref);
-  if (asked.length > MAX_READ && authority.mode !== 'Off') {
+  const added = [...named(plan)].filter(([key]) => !before.has(key)).map(([, ref]) => ref);
+  if (added.length > MAX_FOREIGN_WORKFLOWS && authority.mode !== 'Off') {
     return {
       reason: 'TooManyNamespaces',
-      message: `plan "${plan.metadata.name}" adds references to ${asked.length} workflows in other namespaces; at most ${MAX_READ} can be checked at once: add them in several updates`,
+      message: `plan "${plan.metadata.name}" adds references to ${added.length} workflows in other namespaces; at most ${MAX_FOREIGN_WORKFLOWS} can be checked at once: add them in several updates`,
     };
   }
   const refusals = await Promise.all(
-    asked.map((ref) => authority.readWorkflow(subjectOf(request), ref, plan.metadata.name)),
+    added.map((ref) => authority.readWorkflow(subjectOf(request), ref, plan.metadata.name)),
   );
   return refusals.find((refusal) => refusal !== undefined);
 }
 
-const check = (deps: DefinitionDeps, plan: DRPlan): Problem[] =>
+const findAdmissionProblems = (deps: DefinitionDeps, plan: DRPlan): Problem[] =>
   deps.plans
     .problems(plan)
-    .map((problem) => (CIRCUMSTANCES.has(problem.reason) ? { ...problem, severity: 'warning' } : problem));
+    .map((problem) =>
+      WARNING_ONLY_REASONS.has(problem.reason) ? { ...problem, severity: 'warning' } : problem,
+    );
 
 /** A valid change to a workflow can still invalidate the plans that use it. */
-function warnUsers(deps: DefinitionDeps, workflow: DRWorkflow): string[] {
+function warnAboutAffectedPlans(deps: DefinitionDeps, workflow: DRWorkflow): string[] {
   const { caches, workflows } = deps;
   const { name, namespace } = workflow.metadata;
-  const until = Date.now() + PLANS_BUDGET_MS;
+  const deadline = Date.now() + PLANS_BUDGET_MS;
   const warnings: string[] = [];
   for (const plan of caches.plans.list()) {
-    if (Date.now() > until) break;
+    if (Date.now() > deadline) break;
     if (plan.status?.phase === 'Invalid') continue;
-    if (!references(plan).some((ref) => ref.name === name && ref.namespace === namespace)) continue;
+    if (!listWorkflowRefs(plan).some((ref) => ref.name === name && ref.namespace === namespace)) continue;
     const errors = errorsOf(
       validatePlan(
         plan,

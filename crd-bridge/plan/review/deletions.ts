@@ -2,22 +2,22 @@
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { findCondition } from '../../core/conditions.js';
-import { inspectHolder } from '../lock/lock-holder.js';
-import { isOpenRevert, openRevertsOf } from '../start/revert-target.js';
+import { inspectLockHolder } from '../lock/lock-holder.js';
+import { isOpenRevert, listOpenReverts } from '../start/revert-target.js';
 import type { DrDeps } from '../types.js';
-import { references } from '../kinds/plan-references.js';
+import { listWorkflowRefs } from '../kinds/plan-references.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
-import type { Lookups } from './lookups.js';
-import { allowed, refusedBy } from '../../core/review.js';
+import type { ReviewLookups } from './lookups.js';
+import { allowedResponse, forbiddenResponse } from '../../core/review.js';
 import type { ReviewedObject, ReviewResponse } from '../../core/review.js';
 
 export interface DeletionDeps {
   dr: Pick<DrDeps, 'kube' | 'caches' | 'runs' | 'cluster' | 'temporal' | 'sealer' | 'settings' | 'log'>;
-  lookups: Lookups;
+  lookups: ReviewLookups;
 }
 
 /** Maximum number of plans listed in a rejection. */
-const NAMED_PLANS = 3;
+const MAX_LISTED_PLANS = 3;
 
 /** Rejects deleting a workflow that a plan in any namespace uses, unless the workflow's namespace is terminating. */
 export async function reviewWorkflowDeletion(
@@ -26,20 +26,21 @@ export async function reviewWorkflowDeletion(
 ): Promise<ReviewResponse> {
   const { name, namespace = '' } = workflow.metadata;
   const uses = (plan: DRPlan): boolean =>
-    references(plan).some((ref) => ref.name === name && ref.namespace === namespace);
+    listWorkflowRefs(plan).some((ref) => ref.name === name && ref.namespace === namespace);
   const candidates = deps.dr.caches.plans
     .list()
     .filter((plan) => plan.metadata.deletionTimestamp === undefined && uses(plan));
   const users: DRPlan[] = [];
   for (const candidate of candidates) {
-    if (users.length === NAMED_PLANS) break;
+    if (users.length === MAX_LISTED_PLANS) break;
     const live = await deps.lookups.livePlan(candidate.metadata.namespace ?? '', candidate.metadata.name);
     if (live !== undefined && uses(live)) users.push(live);
   }
-  if (users.length === 0 || (await deps.lookups.isTerminating(namespace))) return allowed();
+  if (users.length === 0 || (await deps.lookups.isTerminating(namespace))) return allowedResponse();
   const named = users.map((plan) => `"${plan.metadata.namespace}/${plan.metadata.name}"`).join(', ');
-  const more = candidates.length > NAMED_PLANS ? ` and up to ${candidates.length - NAMED_PLANS} more` : '';
-  return refusedBy({
+  const more =
+    candidates.length > MAX_LISTED_PLANS ? ` and up to ${candidates.length - MAX_LISTED_PLANS} more` : '';
+  return forbiddenResponse({
     reason: 'WorkflowInUse',
     message: `DRWorkflow "${namespace}/${name}" is used by DRPlan ${named}${more}; delete these plans or remove the workflow from them first`,
   });
@@ -51,14 +52,14 @@ export async function reviewPlanDeletion(
   object: ReviewedObject,
 ): Promise<ReviewResponse> {
   const plan = object as unknown as DRPlan;
-  const nested = await checkNested(deps, object);
+  const nested = await checkNotNested(deps, object);
   if (nested !== undefined) return nested;
   const holder = plan.status?.currentExecution;
-  if (holder === undefined) return allowed();
-  const state = await inspectHolder(deps.dr, plan, holder);
+  if (holder === undefined) return allowedResponse();
+  const state = await inspectLockHolder(deps.dr, plan, holder);
   const { name, namespace = '' } = plan.metadata;
-  if (state.kind === 'over' || (await deps.lookups.isTerminating(namespace))) return allowed();
-  return refusedBy({
+  if (state.kind === 'over' || (await deps.lookups.isTerminating(namespace))) return allowedResponse();
+  return forbiddenResponse({
     reason: 'PlanInUse',
     message: `DRPlan "${namespace}/${name}" is in use: ${state.why}; then delete the plan`,
   });
@@ -73,37 +74,40 @@ export async function reviewExecutionDeletion(
   object: ReviewedObject,
 ): Promise<ReviewResponse> {
   const { name, namespace = '', annotations, deletionTimestamp } = object.metadata;
-  if (deletionTimestamp !== undefined || annotations?.[ANNOTATIONS.forceDelete] === 'true') return allowed();
-  const candidates = openRevertsOf(object as unknown as DRPlanExecution, deps.dr.caches.executions.list());
+  if (deletionTimestamp !== undefined || annotations?.[ANNOTATIONS.forceDelete] === 'true')
+    return allowedResponse();
+  const candidates = listOpenReverts(object as unknown as DRPlanExecution, deps.dr.caches.executions.list());
   for (const { metadata } of candidates) {
     const revert = await deps.lookups.liveExecution(namespace, metadata.name);
     if (revert === undefined || !isOpenRevert(revert)) continue;
-    if (await deps.lookups.isTerminating(namespace)) return allowed();
-    return refusedBy({
+    if (await deps.lookups.isTerminating(namespace)) return allowedResponse();
+    return forbiddenResponse({
       reason: 'ExecutionInUse',
       message: `DRPlanExecution "${namespace}/${name}" is being reverted by execution "${revert.metadata.name}", which needs its saved data; cancel the revert or wait for it to finish, then delete this execution`,
     });
   }
-  return allowed();
+  return allowedResponse();
 }
 
 /** Rejects the deletion while other plans nest this one. Plans that are being deleted themselves do not count. */
-async function checkNested(
+async function checkNotNested(
   deps: DeletionDeps & { plans: Pick<PlanKind, 'nestedIn'> },
   { metadata: { name, namespace = '' } }: ReviewedObject,
 ): Promise<ReviewResponse | undefined> {
   const users: string[] = [];
   for (const candidate of deps.plans.nestedIn({ namespace, name })) {
-    if (users.length === NAMED_PLANS) break;
+    if (users.length === MAX_LISTED_PLANS) break;
     const live = await deps.lookups.livePlan(namespace, candidate.metadata.name);
     // Plans in a cycle would block each other's deletion, and none of them can run.
     if (live !== undefined && findCondition(live.status?.conditions, 'Ready')?.reason !== 'PlanCycle')
       users.push(live.metadata.name);
   }
-  const still = deps.plans.nestedIn({ namespace, name }).filter((plan) => users.includes(plan.metadata.name));
-  if (still.length === 0 || (await deps.lookups.isTerminating(namespace))) return undefined;
-  const named = still.map((plan) => `"${plan.metadata.name}"`).join(', ');
-  return refusedBy({
+  const stillNesting = deps.plans
+    .nestedIn({ namespace, name })
+    .filter((plan) => users.includes(plan.metadata.name));
+  if (stillNesting.length === 0 || (await deps.lookups.isTerminating(namespace))) return undefined;
+  const named = stillNesting.map((plan) => `"${plan.metadata.name}"`).join(', ');
+  return forbiddenResponse({
     reason: 'PlanInUse',
     message: `DRPlan "${namespace}/${name}" is run by an action of DRPlan ${named}; delete these plans or remove the action from them first`,
   });

@@ -12,98 +12,102 @@ import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { validateNewExecutionSpec } from '../../../api/plan/validate/index.js';
 import { executionStamps } from '../start/admission-stamp.js';
-import { identityOf } from '../start/identity.js';
-import { checkFits } from '../start/fits.js';
+import { executionIdentityOf } from '../start/identity.js';
+import { checkRunFitsPayloadLimit } from '../start/fits.js';
 import { checkNameReused, checkRequestedAt, checkRestored } from '../start/checks.js';
-import { fieldsOfHolder } from '../log-fields.js';
-import { inspectHolder } from '../lock/lock-holder.js';
+import { lockHolderLogFields } from '../log-fields.js';
+import { inspectLockHolder } from '../lock/lock-holder.js';
 import { checkPlanPhase, nothingToUndo, planBusy, planInvalid, planNotFound } from '../start/plan-checks.js';
-import { holds } from '../lock/plan-state.js';
-import { checkNewest, checkStays, checkTarget } from '../start/revert-target.js';
+import { isPlanLockHeldBy } from '../lock/plan-state.js';
+import { checkTargetIsNewest, checkTargetNotTerminating, checkRevertTarget } from '../start/revert-target.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
-import { actingOf } from './acting.js';
+import { resolveRequiredAccess } from './acting.js';
 import { subjectOf } from '../../core/access.js';
-import { withAuthority } from './authority.js';
-import type { Authority } from './authority.js';
-import type { Lookups } from './lookups.js';
-import { nestedWarnings } from './nested-authority.js';
-import { overrideWarnings } from './override-warnings.js';
-import { allowed, refusedBy, responseTo, warningsOf } from '../../core/review.js';
+import { applyAuthorization } from './authority.js';
+import type { PlanAuthorizer } from './authority.js';
+import type { ReviewLookups } from './lookups.js';
+import { warnAboutUnauthorizedNestedPlans } from './nested-authority.js';
+import { findOverrideWarnings } from './override-warnings.js';
+import { allowedResponse, forbiddenResponse, responseForProblems, warningsOf } from '../../core/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
 
-export interface ExecutionDeps {
+export interface ExecutionReviewDeps {
   dr: Pick<
     DrDeps,
     'kube' | 'caches' | 'runs' | 'cluster' | 'temporal' | 'snapshots' | 'settings' | 'log' | 'sealer'
   >;
-  authority: Authority;
+  authority: PlanAuthorizer;
   plans: PlanKind;
-  lookups: Lookups;
+  lookups: ReviewLookups;
 }
 
 /** How long to wait for a newly applied plan to be reconciled. */
 const PLAN_WAIT_MS = 2000;
-const PLAN_LOOK_MS = 50;
+const PLAN_POLL_MS = 50;
 
 /**
  * Reviews an execution. A restored copy or a reused name is admitted with a warning, because the bridge deliberately
  * records these as failed executions: they never start, and their status shows why.
  */
 export async function reviewExecution(
-  deps: ExecutionDeps,
+  deps: ExecutionReviewDeps,
   request: ReviewRequest,
   object: ReviewedObject,
 ): Promise<ReviewResponse> {
   if (request.operation === 'UPDATE') return reviewChange(request, object);
   const execution = object as unknown as DRPlanExecution;
   const restored = checkRestored(execution);
-  if (restored !== undefined) return allowed([restored.message]);
-  const checked = responseTo(validateNewExecutionSpec(execution));
+  if (restored !== undefined) return allowedResponse([restored.message]);
+  const checked = responseForProblems(validateNewExecutionSpec(execution));
   if (!checked.allowed) return checked;
   const changed = await checkStamp(deps, request, execution);
-  if (changed !== undefined) return refusedBy(changed, checked.warnings);
+  if (changed !== undefined) return forbiddenResponse(changed, checked.warnings);
   const late = checkRequestedAt(execution, new Date(deps.dr.kube.now()), deps.dr.settings.gitOps);
   if (late !== undefined) {
     // An explicit request time that is too old marks a historical record. It is admitted but never starts.
     const isRecord = execution.spec.requestedAt !== undefined && late.reason === 'RequestTooOld';
-    return isRecord ? allowed([late.message, ...checked.warnings]) : refusedBy(late, checked.warnings);
+    return isRecord
+      ? allowedResponse([late.message, ...checked.warnings])
+      : forbiddenResponse(late, checked.warnings);
   }
 
   const { namespace, name: planName } = { namespace: request.namespace, name: execution.spec.planRef };
   const known = await deps.lookups.plan(namespace, planName);
-  if (known === undefined) return refusedBy(planNotFound(namespace, planName), checked.warnings);
+  if (known === undefined) return forbiddenResponse(planNotFound(namespace, planName), checked.warnings);
   // Authorize before any check that reveals information about the plan.
-  const unauthorized = await checkAuthority(deps, request, execution, known);
-  if (unauthorized !== undefined && deps.authority.mode === 'Enforce') return refusedBy(unauthorized);
+  const unauthorized = await checkAuthorization(deps, request, execution, known);
+  if (unauthorized !== undefined && deps.authority.mode === 'Enforce') return forbiddenResponse(unauthorized);
   const response = await reviewStart(deps, execution, known, checked);
   if (response.allowed && deps.authority.mode === 'Enforce' && execution.spec.operationType === 'Execute') {
-    response.warnings.unshift(...(await nestedWarnings(deps, subjectOf(request), execution, known)));
+    response.warnings.unshift(
+      ...(await warnAboutUnauthorizedNestedPlans(deps, subjectOf(request), execution, known)),
+    );
   }
   if (response.allowed && unauthorized === undefined && execution.spec.operationType === 'Execute') {
-    response.warnings.push(...warningsOf(await overrideWarnings(deps.dr, known, execution)));
+    response.warnings.push(...warningsOf(await findOverrideWarnings(deps.dr, known, execution)));
   }
-  return withAuthority(deps.authority.mode, unauthorized, response);
+  return applyAuthorization(deps.authority.mode, unauthorized, response);
 }
 
 /**
  * Another webhook may have mutated the fields that the stamp covers. The start would never accept such an execution.
  */
 async function checkStamp(
-  { dr }: ExecutionDeps,
+  { dr }: ExecutionReviewDeps,
   { namespace }: ReviewRequest,
   execution: DRPlanExecution,
 ): Promise<Refusal | undefined> {
   const { metadata, spec } = execution;
   if (metadata.annotations?.[ANNOTATIONS.admission] === undefined) return undefined;
   const stored = { ...metadata, namespace, creationTimestamp: new Date().toISOString() };
-  const found = await executionStamps(dr.sealer).judge({ metadata: stored, spec });
+  const found = await executionStamps(dr.sealer).verify({ metadata: stored, spec });
   return found.kind === 'refused' ? found.refusal : undefined;
 }
 
 /** Runs the checks that the bridge will repeat when it starts the execution. */
 async function reviewStart(
-  deps: ExecutionDeps,
+  deps: ExecutionReviewDeps,
   execution: DRPlanExecution,
   known: DRPlan,
   checked: ReviewResponse,
@@ -111,29 +115,29 @@ async function reviewStart(
   const { warnings } = checked;
   const { namespace = '', name: planName } = known.metadata;
   const reused = checkNameReused(execution, known.status);
-  if (reused !== undefined) return allowed([reused.message, ...warnings]);
+  if (reused !== undefined) return allowedResponse([reused.message, ...warnings]);
 
   const plan = await awaitStatus(deps, known);
-  if (plan === undefined) return refusedBy(planNotFound(namespace, planName), warnings);
+  if (plan === undefined) return forbiddenResponse(planNotFound(namespace, planName), warnings);
   const refusal = checkPlan(deps, execution, plan) ?? (await checkBusy(deps, execution, plan));
-  if (refusal !== undefined) return refusedBy(refusal, warnings);
+  if (refusal !== undefined) return forbiddenResponse(refusal, warnings);
   if (execution.spec.operationType === 'Revert') {
     const target = await checkRevert(deps, execution, plan);
-    return target === undefined ? checked : refusedBy(target, warnings);
+    return target === undefined ? checked : forbiddenResponse(target, warnings);
   }
   const response = checkRun(deps, execution, plan);
   return { ...response, warnings: [...response.warnings, ...warnings] };
 }
 
 /** Checks that the requester may run this plan and use its service account. */
-async function checkAuthority(
-  { dr, authority }: ExecutionDeps,
+async function checkAuthorization(
+  { dr, authority }: ExecutionReviewDeps,
   request: ReviewRequest,
   execution: DRPlanExecution,
   plan: DRPlan,
 ): Promise<Refusal | undefined> {
   if (authority.mode === 'Off') return undefined;
-  const acting = await actingOf(dr, execution, plan);
+  const acting = await resolveRequiredAccess(dr, execution, plan);
   if (acting === undefined) return undefined;
   const { name, namespace = request.namespace } = plan.metadata;
   const subject = subjectOf(request);
@@ -152,14 +156,14 @@ async function checkAuthority(
 
 /** The CRD has the same rule. This check covers clusters with an older CRD. */
 function reviewChange({ oldObject }: ReviewRequest, object: ReviewedObject): ReviewResponse {
-  if (oldObject?.metadata.generation === object.metadata.generation) return allowed();
+  if (oldObject?.metadata.generation === object.metadata.generation) return allowedResponse();
   const problem: Problem = {
     severity: 'error',
     path: 'spec',
     reason: 'Immutable',
     message: 'the spec of an execution is immutable; create a new execution',
   };
-  return responseTo([problem]);
+  return responseForProblems([problem]);
 }
 
 const isObserved = ({ status, metadata }: DRPlan): boolean =>
@@ -169,41 +173,41 @@ const isObserved = ({ status, metadata }: DRPlan): boolean =>
  * Waits briefly if the plan's status may be about to change, and rereads the plan if the cached status would cause a
  * rejection.
  */
-async function awaitStatus(deps: ExecutionDeps, first: DRPlan): Promise<DRPlan | undefined> {
+async function awaitStatus(deps: ExecutionReviewDeps, first: DRPlan): Promise<DRPlan | undefined> {
   const { name, namespace = '' } = first.metadata;
-  const until = Date.now() + PLAN_WAIT_MS;
+  const deadline = Date.now() + PLAN_WAIT_MS;
   let plan: DRPlan | undefined = first;
   const isPending = (now: DRPlan): boolean =>
     !isObserved(now) || (now.status?.phase === 'Invalid' && errorsOf(deps.plans.problems(now)).length === 0);
-  while (plan !== undefined && isPending(plan) && Date.now() < until) {
-    await sleep(PLAN_LOOK_MS);
+  while (plan !== undefined && isPending(plan) && Date.now() < deadline) {
+    await sleep(PLAN_POLL_MS);
     plan = deps.dr.caches.plans.get(namespace, name) ?? plan;
   }
   const { phase, currentExecution } = plan?.status ?? {};
   return phase === 'Ready' && currentExecution === undefined ? plan : deps.lookups.livePlan(namespace, name);
 }
 
-function checkPlan(deps: ExecutionDeps, execution: DRPlanExecution, plan: DRPlan): Refusal | undefined {
-  if (isObserved(plan)) return checkPlanPhase(execution, plan, identityOf(execution));
+function checkPlan(deps: ExecutionReviewDeps, execution: DRPlanExecution, plan: DRPlan): Refusal | undefined {
+  if (isObserved(plan)) return checkPlanPhase(execution, plan, executionIdentityOf(execution));
   if (execution.spec.operationType === 'Revert') return undefined;
   const [error] = errorsOf(deps.plans.problems(plan));
   return error && planInvalid(plan.metadata.name, error.reason, `${error.path}: ${error.message}`);
 }
 
 async function checkBusy(
-  deps: ExecutionDeps,
+  deps: ExecutionReviewDeps,
   execution: DRPlanExecution,
   plan: DRPlan,
 ): Promise<Refusal | undefined> {
   const holder = plan.status?.currentExecution;
-  if (holder === undefined || holds(holder, identityOf(execution))) return undefined;
+  if (holder === undefined || isPlanLockHeldBy(holder, executionIdentityOf(execution))) return undefined;
   try {
-    const state = await inspectHolder(deps.dr, plan, holder);
+    const state = await inspectLockHolder(deps.dr, plan, holder);
     return state.kind === 'live' ? planBusy(plan.metadata.name, state.why) : undefined;
   } catch (error) {
     // The holder's state cannot be determined now. The start checks it again.
     deps.dr.log.warn(
-      { ...fieldsOfHolder(plan, holder), err: error },
+      { ...lockHolderLogFields(plan, holder), err: error },
       "could not determine the state of a plan's lock holder",
     );
     return undefined;
@@ -211,7 +215,7 @@ async function checkBusy(
 }
 
 async function checkRevert(
-  deps: ExecutionDeps,
+  deps: ExecutionReviewDeps,
   revert: DRPlanExecution,
   plan: DRPlan,
 ): Promise<Refusal | undefined> {
@@ -222,11 +226,16 @@ async function checkRevert(
     ...(namespace !== undefined && { namespace }),
     name: revert.spec.revertExecutionRef ?? '',
   });
-  const refusal = checkTarget(revert, target);
+  const refusal = checkRevertTarget(revert, target);
   if (refusal !== undefined || target === undefined) return refusal;
-  const going = checkStays(target);
-  if (going !== undefined) return going;
-  const newer = checkNewest(revert, target, deps.dr.caches.executions.list(), plan.status?.executionHistory);
+  const terminating = checkTargetNotTerminating(target);
+  if (terminating !== undefined) return terminating;
+  const newer = checkTargetIsNewest(
+    revert,
+    target,
+    deps.dr.caches.executions.list(),
+    plan.status?.executionHistory,
+  );
   if (newer !== undefined) return newer;
   const { phase, stageStatuses, undone } = target.status ?? {};
   return phase === 'Succeeded' || hasEffects(stageStatuses, undone)
@@ -235,17 +244,17 @@ async function checkRevert(
 }
 
 /** Compiles the run as the start will, so that missing or invalid parameters are reported at admission. */
-function checkRun({ dr }: ExecutionDeps, execution: DRPlanExecution, plan: DRPlan): ReviewResponse {
+function checkRun({ dr }: ExecutionReviewDeps, execution: DRPlanExecution, plan: DRPlan): ReviewResponse {
   const { snapshot, missing } = takeSnapshot({
     plan,
     execution,
     lookup: (namespace, name) => dr.caches.workflows.get(namespace, name),
   });
-  if (missing.length > 0) return allowed();
+  if (missing.length > 0) return allowedResponse();
   const compiled = compileRun({ snapshot });
-  if (!compiled.ok) return responseTo(compiled.problems);
-  const tooLarge = checkFits(snapshot);
-  if (tooLarge !== undefined) return refusedBy(tooLarge);
+  if (!compiled.ok) return responseForProblems(compiled.problems);
+  const tooLarge = checkRunFitsPayloadLimit(snapshot);
+  if (tooLarge !== undefined) return forbiddenResponse(tooLarge);
   const located = dr.snapshots.locate(snapshot);
-  return located.ok ? responseTo(modeWarnings(snapshot)) : refusedBy(located.refusal);
+  return located.ok ? responseForProblems(modeWarnings(snapshot)) : forbiddenResponse(located.refusal);
 }

@@ -1,17 +1,17 @@
 import { API_VERSION } from '../../../api/core/group.js';
-import { nestedPlans } from '../../../api/plan/order/nested-plans.js';
+import { findNestedPlans } from '../../../api/plan/order/nested-plans.js';
 import type { WorkflowSpecLookup } from '../../../api/plan/order/nested-plans.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { Cacheable, Informer } from '../../../kube/informer.js';
-import { references } from '../kinds/plan-references.js';
+import { listWorkflowRefs } from '../kinds/plan-references.js';
 import type { DrDeps } from '../types.js';
 
 /**
  * Reads that fall back from the caches to the API server. A cache can be slightly stale, so missing objects are
  * fetched, and a request is only rejected after the objects that justify the rejection have been reread.
  */
-export interface Lookups {
+export interface ReviewLookups {
   /** Returns the plan if it exists and is not being deleted. */
   plan(namespace: string, name: string): Promise<DRPlan | undefined>;
   livePlan(namespace: string, name: string): Promise<DRPlan | undefined>;
@@ -26,10 +26,10 @@ export interface Lookups {
 const TIMEOUT_MS = 2000;
 const MAX_READS = 30;
 
-export function createLookups(deps: Pick<DrDeps, 'kube' | 'caches'>): Lookups {
+export function createReviewLookups(deps: Pick<DrDeps, 'kube' | 'caches'>): ReviewLookups {
   const { kube, caches } = deps;
 
-  async function live<T extends Cacheable>(
+  async function readLive<T extends Cacheable>(
     informer: Informer<T>,
     namespace: string,
     name: string,
@@ -47,7 +47,7 @@ export function createLookups(deps: Pick<DrDeps, 'kube' | 'caches'>): Lookups {
     plan?.metadata.deletionTimestamp === undefined ? plan : undefined;
 
   async function livePlan(namespace: string, name: string): Promise<DRPlan | undefined> {
-    return usable(await live(caches.plans, namespace, name));
+    return usable(await readLive(caches.plans, namespace, name));
   }
 
   return {
@@ -55,14 +55,14 @@ export function createLookups(deps: Pick<DrDeps, 'kube' | 'caches'>): Lookups {
       return usable(caches.plans.get(namespace, name)) ?? livePlan(namespace, name);
     },
     livePlan,
-    liveExecution: (namespace, name) => live(caches.executions, namespace, name),
+    liveExecution: (namespace, name) => readLive(caches.executions, namespace, name),
     async learnWorkflows(plan, all) {
-      const wanted = new Map(references(plan).map((ref) => [`${ref.namespace}/${ref.name}`, ref]));
+      const wanted = new Map(listWorkflowRefs(plan).map((ref) => [`${ref.namespace}/${ref.name}`, ref]));
       const reads = [...wanted.values()]
         .filter(({ namespace, name }) => all || caches.workflows.get(namespace, name) === undefined)
         .slice(0, MAX_READS);
       await Promise.all(
-        reads.map(({ namespace, name }) => live<DRWorkflow>(caches.workflows, namespace, name)),
+        reads.map(({ namespace, name }) => readLive<DRWorkflow>(caches.workflows, namespace, name)),
       );
     },
     async learnNestedPlans(plan) {
@@ -73,24 +73,24 @@ export function createLookups(deps: Pick<DrDeps, 'kube' | 'caches'>): Lookups {
         return Array.isArray(workflow?.spec?.actions) ? workflow.spec : undefined;
       };
       const namesIn = (object: DRPlan): string[] =>
-        nestedPlans(object, spec)
+        findNestedPlans(object, spec)
           .map(({ name }) => name)
           .filter((name) => !seen.has(name));
       const queue = namesIn(plan);
       for (let name = queue.shift(); name !== undefined && seen.size < MAX_READS; name = queue.shift()) {
         if (seen.has(name)) continue;
         seen.add(name);
-        const found = await live<DRPlan>(caches.plans, namespace, name);
+        const found = await readLive<DRPlan>(caches.plans, namespace, name);
         if (found !== undefined) queue.push(...namesIn(found));
       }
     },
     async isTerminating(namespace) {
-      return isGoing(kube, namespace);
+      return isNamespaceTerminating(kube, namespace);
     },
   };
 }
 
-async function isGoing(kube: KubeClient, name: string): Promise<boolean> {
+async function isNamespaceTerminating(kube: KubeClient, name: string): Promise<boolean> {
   const namespace = await kube.get({ apiVersion: 'v1', kind: 'Namespace', name }, { timeoutMs: TIMEOUT_MS });
   return namespace === undefined || namespace.metadata.deletionTimestamp !== undefined;
 }

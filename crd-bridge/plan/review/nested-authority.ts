@@ -1,10 +1,10 @@
-import { nestedPlans } from '../../../api/plan/order/nested-plans.js';
+import { findNestedPlans } from '../../../api/plan/order/nested-plans.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { DrDeps } from '../types.js';
-import { actingOf } from './acting.js';
+import { resolveRequiredAccess } from './acting.js';
 import type { Subject } from '../../core/access.js';
-import type { Authority } from './authority.js';
-import type { Lookups } from './lookups.js';
+import type { PlanAuthorizer } from './authority.js';
+import type { ReviewLookups } from './lookups.js';
 
 /** Maximum number of plans to check. Each needs up to four requests. */
 const MAX_PLANS = 10;
@@ -13,15 +13,15 @@ const MAX_PLANS = 10;
  * Returns warnings for the nested plans that the requester may not run, whose actions will fail. These are only
  * warnings because a condition may skip the action. Only plan names that are already known are checked.
  */
-export async function nestedWarnings(
+export async function warnAboutUnauthorizedNestedPlans(
   {
     dr,
     authority,
     lookups,
   }: {
     dr: Pick<DrDeps, 'kube' | 'caches' | 'snapshots' | 'settings'>;
-    authority: Authority;
-    lookups: Pick<Lookups, 'plan'>;
+    authority: PlanAuthorizer;
+    lookups: Pick<ReviewLookups, 'plan'>;
   },
   subject: Subject,
   execution: DRPlanExecution,
@@ -32,7 +32,7 @@ export async function nestedWarnings(
   const queue = [plan];
   const warnings: string[] = [];
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-    const uses = nestedPlans(next, (at, name) => {
+    const uses = findNestedPlans(next, (at, name) => {
       const workflow = dr.caches.workflows.get(at, name);
       return Array.isArray(workflow?.spec?.actions) ? workflow.spec : undefined;
     });
@@ -42,7 +42,11 @@ export async function nestedWarnings(
       const inner = await lookups.plan(namespace, name);
       if (inner === undefined) continue;
       queue.push(inner);
-      const acting = await actingOf(dr, { ...execution, spec: { ...execution.spec, planRef: name } }, inner);
+      const acting = await resolveRequiredAccess(
+        dr,
+        { ...execution, spec: { ...execution.spec, planRef: name } },
+        inner,
+      );
       if (acting === undefined) continue;
       const refusal =
         (await authority.onPlan(subject, acting.verbs, { namespace, name })) ??

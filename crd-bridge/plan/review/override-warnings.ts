@@ -1,14 +1,14 @@
 import { accountUser } from '../../../api/core/service-account.js';
 import { isObject } from '../../../api/core/json.js';
-import { feedKey, needsTarget } from '../../../api/plan/actions/override-effect.js';
+import { feedKey, needsOverrideTarget } from '../../../api/plan/actions/override-effect.js';
 import type { OverrideSources } from '../../../api/plan/actions/override-effect.js';
 import type { Problem } from '../../../api/core/problem.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
-import { checkOverridePaths, writtenOverrides } from '../../../api/plan/validate/index.js';
+import { checkOverridePaths, listPlanOverrides } from '../../../api/plan/validate/index.js';
 import type { WrittenOverride } from '../../../api/plan/validate/index.js';
 import { readOverrideSources } from '../../../activities/plan/actions/clusternet/override-sources.js';
-import { accountOf } from '../start/account.js';
-import { Refused } from '../start/refused.js';
+import { resolvePlanServiceAccount } from '../start/account.js';
+import { StartRejectedError } from '../start/refused.js';
 import type { DrDeps } from '../types.js';
 
 /** Time budget for all reads of one review. Warnings that would take longer are omitted. */
@@ -22,7 +22,7 @@ const MAX_FEEDS = 20;
  * service account, which the requester must be allowed to use, so it reveals nothing that they could not learn by
  * running the plan.
  */
-export async function overrideWarnings(
+export async function findOverrideWarnings(
   {
     kube,
     caches,
@@ -39,15 +39,17 @@ export async function overrideWarnings(
     controller.abort();
   }, BUDGET_MS);
   try {
-    const written = writtenOverrides(plan, (at, name) => caches.workflows.get(at, name), execution);
+    const written = listPlanOverrides(plan, (at, name) => caches.workflows.get(at, name), execution);
     const wanted = new Map(
       written
-        .filter(({ spec }) => isObject(spec.feed) && spec.feed.kind !== 'HelmChart' && needsTarget(spec))
-        .map((one) => [keyOf(one), one]),
+        .filter(
+          ({ spec }) => isObject(spec.feed) && spec.feed.kind !== 'HelmChart' && needsOverrideTarget(spec),
+        )
+        .map((override) => [keyOf(override), override]),
     );
     if (wanted.size === 0) return [];
     const { name, namespace = 'default' } = plan.metadata;
-    const account = accountOf({ name, spec: plan.spec }, settings);
+    const account = resolvePlanServiceAccount({ name, spec: plan.spec }, settings);
     const user = account === undefined ? undefined : accountUser(namespace, account);
     const client = user === undefined ? kube : kube.as({ user });
     const found = new Map<string, OverrideSources>();
@@ -58,13 +60,14 @@ export async function overrideWarnings(
       if (!controller.signal.aborted) found.set(key, sources);
     };
     // The signal aborts a request that is waiting for its response, but not every step that precedes the request.
-    const late = new Promise((resolve) => {
+    const timedOut = new Promise((resolve) => {
       controller.signal.addEventListener('abort', resolve, { once: true });
     });
-    await Promise.race([Promise.allSettled([...wanted].slice(0, MAX_FEEDS).map(read)), late]);
-    return checkOverridePaths(written, (one) => found.get(keyOf(one)));
+    await Promise.race([Promise.allSettled([...wanted].slice(0, MAX_FEEDS).map(read)), timedOut]);
+    return checkOverridePaths(written, (override) => found.get(keyOf(override)));
   } catch (error) {
-    if (!(error instanceof Refused)) log.debug({ err: error }, 'could not check the targets of overrides');
+    if (!(error instanceof StartRejectedError))
+      log.debug({ err: error }, 'could not check the targets of overrides');
     return [];
   } finally {
     clearTimeout(timer);

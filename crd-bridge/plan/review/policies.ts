@@ -3,7 +3,7 @@ import { errorsOf } from '../../../api/core/problem.js';
 import type { DRPolicy, DRPolicySpec } from '../../../api/plan/schema/policy.js';
 import { validatePolicySpec } from '../../../api/plan/validate/index.js';
 import { checkPolicy } from '../../../api/plan/validate/policy.js';
-import { allowed, responseTo } from '../../core/review.js';
+import { allowedResponse, responseForProblems } from '../../core/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
 import type { DrDeps } from '../types.js';
 
@@ -15,17 +15,17 @@ export function reviewPolicy(
   dr: Pick<DrDeps, 'caches' | 'policies' | 'settings'>,
   { operation, object, oldObject }: ReviewRequest,
 ): ReviewResponse {
-  if (operation === 'DELETE') return allowed(warnPlans(dr, { before: oldObject }));
-  const response = responseTo(validatePolicySpec(object));
+  if (operation === 'DELETE') return allowedResponse(warnAboutAffectedPlans(dr, { before: oldObject }));
+  const response = responseForProblems(validatePolicySpec(object));
   if (!response.allowed) return response;
   return {
     ...response,
-    warnings: [...warnPlans(dr, { before: oldObject, after: object }), ...response.warnings],
+    warnings: [...warnAboutAffectedPlans(dr, { before: oldObject, after: object }), ...response.warnings],
   };
 }
 
 /** Returns warnings for plans that are valid now and would be invalid after the policy change. */
-function warnPlans(
+function warnAboutAffectedPlans(
   { caches, policies, settings }: Pick<DrDeps, 'caches' | 'policies' | 'settings'>,
   { before, after }: { before?: ReviewedObject | undefined; after?: ReviewedObject | undefined },
 ): string[] {
@@ -36,10 +36,10 @@ function warnPlans(
     ...(after === undefined ? [] : [after as unknown as DRPolicy]),
   ].map(({ spec }) => spec);
   const lookup = (namespace: string, workflow: string) => caches.workflows.get(namespace, workflow);
-  const until = Date.now() + PLANS_BUDGET_MS;
+  const deadline = Date.now() + PLANS_BUDGET_MS;
   const warnings: string[] = [];
   for (const plan of caches.plans.list()) {
-    if (Date.now() > until) break;
+    if (Date.now() > deadline) break;
     if (plan.status?.phase === 'Invalid' || plan.status === undefined) continue;
     const account = plan.spec.serviceAccountName ?? settings.defaultServiceAccount;
     const [first] = errorsOf(checkPolicy(plan, lookup, next, account));

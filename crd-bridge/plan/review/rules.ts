@@ -1,4 +1,4 @@
-import { shapesIn } from '../../../api/core/shape.js';
+import { buildShapes } from '../../../api/core/shape.js';
 import { createOpenApi } from '../../../kube/openapi.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
 import type { WorkflowKind } from '../kinds/dr-workflow.js';
@@ -6,33 +6,36 @@ import type { DrDeps } from '../types.js';
 import { reviewPlan, reviewWorkflow } from './definitions.js';
 import { reviewExecutionDeletion, reviewPlanDeletion, reviewWorkflowDeletion } from './deletions.js';
 import { reviewExecution } from './executions.js';
-import { createLookups } from './lookups.js';
-import { allowed } from '../../core/review.js';
+import { createReviewLookups } from './lookups.js';
+import { allowedResponse } from '../../core/review.js';
 import type { ReviewRequest, ReviewResponse } from '../../core/review.js';
 import type { KindReview } from '../../core/row.js';
-import { stamp } from './stamp.js';
-import { createAuthority } from './authority.js';
+import { stampExecution } from './stamp.js';
+import { createPlanAuthorizer } from './authority.js';
 import { reviewPolicy } from './policies.js';
 
 /** Creates the admission handlers for the DR plan kinds. They use the bridge's own caches and validation. */
-export function createRules(dr: DrDeps, kinds: { workflows: WorkflowKind; plans: PlanKind }): KindReview {
-  const lookups = createLookups(dr);
-  const authority = createAuthority(dr.kube, dr.settings.authorization);
+export function createPlanAdmissionRules(
+  dr: DrDeps,
+  kinds: { workflows: WorkflowKind; plans: PlanKind },
+): KindReview {
+  const lookups = createReviewLookups(dr);
+  const authority = createPlanAuthorizer(dr.kube, dr.settings.authorization);
   const { kube, caches, settings, log } = dr;
-  const openApi = createOpenApi(kube, shapesIn);
+  const openApi = createOpenApi(kube, buildShapes);
   const definitions = { ...kinds, kube, caches, settings, log, lookups, authority, openApi };
 
   function validate(request: ReviewRequest): Promise<ReviewResponse> | ReviewResponse {
     const { kind, operation, object, oldObject } = request;
     if (kind === 'DRPolicy') return reviewPolicy(dr, request);
     if (operation === 'DELETE') {
-      if (oldObject === undefined) return allowed();
+      if (oldObject === undefined) return allowedResponse();
       if (kind === 'DRWorkflow') return reviewWorkflowDeletion({ dr, lookups }, oldObject);
       if (kind === 'DRPlan') return reviewPlanDeletion({ dr, lookups, plans: kinds.plans }, oldObject);
       if (kind === 'DRPlanExecution') return reviewExecutionDeletion({ dr, lookups }, oldObject);
-      return allowed();
+      return allowedResponse();
     }
-    if (object === undefined) return allowed();
+    if (object === undefined) return allowedResponse();
     switch (kind) {
       case 'DRWorkflow':
         return reviewWorkflow(definitions, request, object);
@@ -41,9 +44,9 @@ export function createRules(dr: DrDeps, kinds: { workflows: WorkflowKind; plans:
       case 'DRPlanExecution':
         return reviewExecution({ dr, plans: kinds.plans, lookups, authority }, request, object);
       default:
-        return allowed();
+        return allowedResponse();
     }
   }
 
-  return { validate, stamp: (request) => stamp({ dr, authority, lookups }, request) };
+  return { validate, stamp: (request) => stampExecution({ dr, authority, lookups }, request) };
 }

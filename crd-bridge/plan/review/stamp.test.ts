@@ -5,16 +5,16 @@ import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { executionStamps } from '../start/admission-stamp.js';
 import { checkRestored } from '../start/checks.js';
 import { createTestSealer } from '../testing/sealer.js';
-import { createAuthority } from './authority.js';
+import { createPlanAuthorizer } from './authority.js';
 import type { ReviewedObject, ReviewRequest } from '../../core/review.js';
-import { stamp } from './stamp.js';
-import type { StampDeps } from './stamp.js';
+import { stampExecution } from './stamp.js';
+import type { ExecutionStampDeps } from './stamp.js';
 
 const kube = {} as KubeClient;
 const sealer = createTestSealer();
 const deps = {
-  dr: { kube, sealer } as unknown as StampDeps['dr'],
-  authority: createAuthority(kube, 'Off'),
+  dr: { kube, sealer } as unknown as ExecutionStampDeps['dr'],
+  authority: createPlanAuthorizer(kube, 'Off'),
   lookups: { plan: () => Promise.resolve(undefined) },
 };
 const { authorizedAs, cancel, cancelRequestedBy, requestedBy, nestedIn, key, admission } = ANNOTATIONS;
@@ -42,7 +42,7 @@ async function review(
     object: object(after),
     ...(operation === 'UPDATE' && { oldObject: object(before) }),
   };
-  const response = await stamp(deps, request);
+  const response = await stampExecution(deps, request);
   if (!response.allowed) throw new Error('stamping must never reject a request');
   const result = structuredClone(object(after)) as unknown as Record<string, unknown>;
   for (const step of response.patch ?? []) {
@@ -68,8 +68,8 @@ async function stamped(
   after: Annotations,
   before?: Annotations,
 ): Promise<Annotations> {
-  const withThem = (annotations: Annotations) => (annotations === undefined ? {} : { annotations });
-  const { annotations } = await review(operation, withThem(after), withThem(before));
+  const toMetadata = (annotations: Annotations) => (annotations === undefined ? {} : { annotations });
+  const { annotations } = await review(operation, toMetadata(after), toMetadata(before));
   if (operation === 'UPDATE' || annotations === undefined) return annotations;
   const { [admission]: mark, ...rest } = annotations;
   expect(mark).toMatch(/seal/);
@@ -102,9 +102,9 @@ it('adds the finalizer, the plan label and an admission stamp that the start acc
     finalizers: [FINALIZERS.execution],
   });
   const stored = { ...metadata, namespace: 'ns', creationTimestamp: new Date().toISOString() };
-  const judge = (of: object) =>
-    executionStamps(sealer).judge({ metadata: stored, spec: { planRef: 'p' }, ...of });
-  expect(await judge({})).toEqual({ kind: 'admitted' });
+  const validate = (of: object) =>
+    executionStamps(sealer).verify({ metadata: stored, spec: { planRef: 'p' }, ...of });
+  expect(await validate({})).toEqual({ kind: 'admitted' });
   const refusals = [
     { spec: { planRef: 'q' } },
     { metadata: { ...stored, name: 'other' } },
@@ -113,8 +113,10 @@ it('adds the finalizer, the plan label and an admission stamp that the start acc
     { metadata: { ...stored, annotations: {} } },
   ];
   for (const of of refusals)
-    expect(await judge(of)).toMatchObject({ kind: 'refused', refusal: { reason: 'NotAdmitted' } });
-  expect(await judge({ metadata: { ...stored, creationTimestamp: '2020-01-01T00:00:00Z' } })).toMatchObject({
+    expect(await validate(of)).toMatchObject({ kind: 'refused', refusal: { reason: 'NotAdmitted' } });
+  expect(
+    await validate({ metadata: { ...stored, creationTimestamp: '2020-01-01T00:00:00Z' } }),
+  ).toMatchObject({
     kind: 'copy',
     refusal: { reason: 'RestoredCopy' },
   });
@@ -128,7 +130,7 @@ it('accepts the stamp of an execution that uses generateName', async () => {
     namespace: 'ns',
     creationTimestamp: new Date().toISOString(),
   };
-  expect(await executionStamps(sealer).judge({ metadata: stored, spec: { planRef: 'p' } })).toEqual({
+  expect(await executionStamps(sealer).verify({ metadata: stored, spec: { planRef: 'p' } })).toEqual({
     kind: 'admitted',
   });
 });
@@ -157,8 +159,8 @@ it('keeps the stamp of a restored copy, and all its annotations if the user may 
     namespace: 'ns',
     object,
   };
-  const restoring = { ...deps, authority: createAuthority(allowing, 'Off') };
-  expect(await stamp(restoring, request)).toEqual({ allowed: true, warnings: [] });
+  const restoring = { ...deps, authority: createPlanAuthorizer(allowing, 'Off') };
+  expect(await stampExecution(restoring, request)).toEqual({ allowed: true, warnings: [] });
   expect(asked).toEqual([
     expect.objectContaining({
       resource: 'drplanexecutions',

@@ -4,21 +4,21 @@ import { labelValue } from '../../../api/plan/naming.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { Requester } from '../../core/admission-stamp.js';
 import { executionStamps } from '../start/admission-stamp.js';
-import { checkRestored, UID } from '../start/checks.js';
+import { checkRestored, UID_PATTERN } from '../start/checks.js';
 import type { DrDeps } from '../types.js';
-import { actingOf } from './acting.js';
+import { resolveRequiredAccess } from './acting.js';
 import { stampAnswer } from './answers.js';
 import { subjectOf } from '../../core/access.js';
-import type { Authority } from './authority.js';
-import type { Lookups } from './lookups.js';
+import type { PlanAuthorizer } from './authority.js';
+import type { ReviewLookups } from './lookups.js';
 import { writeRequester } from '../../core/requester.js';
-import { refusedBy } from '../../core/review.js';
+import { forbiddenResponse } from '../../core/review.js';
 import type { JsonPatch, ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
 
-export interface StampDeps {
+export interface ExecutionStampDeps {
   dr: Pick<DrDeps, 'kube' | 'snapshots' | 'settings' | 'sealer'>;
-  authority: Authority;
-  lookups: Pick<Lookups, 'plan'>;
+  authority: PlanAuthorizer;
+  lookups: Pick<ReviewLookups, 'plan'>;
 }
 
 /**
@@ -27,7 +27,10 @@ export interface StampDeps {
  * supplies for these annotations are replaced: on create with the requesting user, on update with the previously
  * recorded values. Cancellations and answers from unauthorized users are rejected.
  */
-export async function stamp(deps: StampDeps, request: ReviewRequest): Promise<ReviewResponse> {
+export async function stampExecution(
+  deps: ExecutionStampDeps,
+  request: ReviewRequest,
+): Promise<ReviewResponse> {
   const { object, oldObject, user } = request;
   if (object === undefined || request.kind !== 'DRPlanExecution') return { allowed: true, warnings: [] };
   const { annotations } = object.metadata;
@@ -37,7 +40,11 @@ export async function stamp(deps: StampDeps, request: ReviewRequest): Promise<Re
   const canceller = annotations?.[ANNOTATIONS.cancel] === undefined ? undefined : user;
   // A user who may write status anyway can restore a backup with all of its annotations. It is only a record and never
   // starts (S5.60).
-  if (isCreate && isRecord(object) && (await deps.authority.mayWriteStatus(subjectOf(request), request)))
+  if (
+    isCreate &&
+    isRestoredRecord(object) &&
+    (await deps.authority.mayWriteStatus(subjectOf(request), request))
+  )
     return { allowed: true, warnings: [] };
   const answered = stampAnswer(request, object);
   if ('refused' in answered) return answered.refused;
@@ -53,7 +60,7 @@ export async function stamp(deps: StampDeps, request: ReviewRequest): Promise<Re
   for (const verb of needed) {
     const refusal = await deps.authority.onPlan(subjectOf(request), [verb], planOf(request, object));
     if (refusal === undefined) continue;
-    if (deps.authority.mode === 'Enforce') return refusedBy(refusal);
+    if (deps.authority.mode === 'Enforce') return forbiddenResponse(refusal);
     warnings.push(`would be refused with --authorization=Enforce: ${refusal.message}`);
   }
 
@@ -65,10 +72,10 @@ export async function stamp(deps: StampDeps, request: ReviewRequest): Promise<Re
         ? undefined
         : writeRequester(subjectOf(request)),
     [ANNOTATIONS.authorizedAs]: isCreate
-      ? await authorizedAs(deps, request, object)
+      ? await resolveAuthorizedAs(deps, request, object)
       : before?.[ANNOTATIONS.authorizedAs],
   };
-  const admitted = isCreate ? admission(deps, request, object, requester) : undefined;
+  const admitted = isCreate ? buildAdmissionStamp(deps, request, object, requester) : undefined;
   const wanted: Record<string, string | undefined> = {
     ...answered.stamps,
     ...requester,
@@ -89,7 +96,7 @@ export async function stamp(deps: StampDeps, request: ReviewRequest): Promise<Re
   }
   if (annotations === undefined && patch.length > 0)
     patch.unshift({ op: 'add', path: '/metadata/annotations', value: {} });
-  if (admitted?.stamp !== undefined) patch.push(...ownership(object));
+  if (admitted?.stamp !== undefined) patch.push(...buildOwnershipPatch(object));
   return { allowed: true, warnings, patch };
 }
 
@@ -99,8 +106,8 @@ export async function stamp(deps: StampDeps, request: ReviewRequest): Promise<Re
  * starts. The API server must therefore call the webhook only once (no reinvocation). The review does not check
  * permission to run the plan for such a record, so it must not start even if its label is removed.
  */
-function admission(
-  { dr }: StampDeps,
+function buildAdmissionStamp(
+  { dr }: ExecutionStampDeps,
   { namespace }: ReviewRequest,
   object: ReviewedObject,
   requester: Requester,
@@ -112,18 +119,18 @@ function admission(
     finalizers?.includes(FINALIZERS.execution) === true ||
     checkRestored(object as unknown as DRPlanExecution) !== undefined;
   if (isMarked) {
-    const origin = isRecord(object) ? annotations?.[ANNOTATIONS.stamp] : undefined;
+    const origin = isRestoredRecord(object) ? annotations?.[ANNOTATIONS.stamp] : undefined;
     return { copy: origin ?? COPY_STAMP };
   }
   return { stamp: executionStamps(dr.sealer).write(object, { namespace, requester, now: new Date() }) };
 }
 
 /** Whether an incoming object names the execution that it is a copy of. A new object cannot know its own UID yet. */
-const isRecord = ({ metadata }: ReviewedObject): boolean =>
-  UID.test(metadata.annotations?.[ANNOTATIONS.stamp] ?? '');
+const isRestoredRecord = ({ metadata }: ReviewedObject): boolean =>
+  UID_PATTERN.test(metadata.annotations?.[ANNOTATIONS.stamp] ?? '');
 
 /** Adds the finalizer and label to an admitted execution, so that the start does not need a metadata write. */
-function ownership(object: ReviewedObject): JsonPatch {
+function buildOwnershipPatch(object: ReviewedObject): JsonPatch {
   const { labels, finalizers } = object.metadata;
   const { planRef } = (object.spec ?? {}) as Partial<DRPlanExecution['spec']>;
   const label = labelValue(typeof planRef === 'string' ? planRef : '');
@@ -151,8 +158,8 @@ function planOf(
  * Returns the identity that the run will use according to the current plan. The validating review rejects the request
  * if the requester may not use it.
  */
-async function authorizedAs(
-  { dr, authority, lookups }: StampDeps,
+async function resolveAuthorizedAs(
+  { dr, authority, lookups }: ExecutionStampDeps,
   request: ReviewRequest,
   object: ReviewedObject,
 ): Promise<string | undefined> {
@@ -160,6 +167,6 @@ async function authorizedAs(
   const { namespace, name } = planOf(request, object);
   const plan = name === '' ? undefined : await lookups.plan(namespace, name);
   if (plan === undefined) return undefined;
-  const acting = await actingOf(dr, object as unknown as DRPlanExecution, plan);
+  const acting = await resolveRequiredAccess(dr, object as unknown as DRPlanExecution, plan);
   return acting && accountUser(namespace, acting.account);
 }

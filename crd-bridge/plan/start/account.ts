@@ -1,6 +1,6 @@
 import { isAccountName } from '../../../api/core/service-account.js';
 import type { DRPlanSpec } from '../../../api/plan/types.js';
-import { refuse } from './refused.js';
+import { rejectStart } from './refused.js';
 import type { DrSettings } from '../types.js';
 
 /**
@@ -11,7 +11,7 @@ import type { DrSettings } from '../types.js';
  *
  * @throws {@link Refused} if no valid identity is configured
  */
-export function accountOf(
+export function resolvePlanServiceAccount(
   plan: { name: string; spec: Pick<DRPlanSpec, 'serviceAccountName'> },
   settings: Pick<DrSettings, 'defaultServiceAccount' | 'controllerIdentity'>,
   /** For a Revert, the plan spec that its target ran with. */
@@ -22,14 +22,14 @@ export function accountOf(
   if (account !== undefined) {
     return isAccountName(account)
       ? account
-      : refuse('InvalidServiceAccount', invalidAccount(plan.name, account));
+      : rejectStart('InvalidServiceAccount', invalidAccountMessage(plan.name, account));
   }
   if (settings.controllerIdentity) return undefined;
-  return refuse('NoServiceAccount', noServiceAccount(plan.name));
+  return rejectStart('NoServiceAccount', noServiceAccountMessage(plan.name));
 }
 
-const invalidAccount = (plan: string, account: string): string =>
+const invalidAccountMessage = (plan: string, account: string): string =>
   `plan "${plan}" specifies service account ${JSON.stringify(account.slice(0, 260))}, which is not a valid name; correct spec.serviceAccountName, or omit it to use the installation's default`;
 
-export const noServiceAccount = (plan: string): string =>
+export const noServiceAccountMessage = (plan: string): string =>
   `plan "${plan}" specifies no service account to run as; set spec.serviceAccountName, or start the bridge with --default-service-account NAME or --controller-identity`;

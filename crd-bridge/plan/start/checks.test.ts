@@ -6,7 +6,7 @@ import {
   checkDeadline,
   checkNameReused,
   checkRestored,
-  originOf,
+  findOriginalExecutionUid,
   startDeadline,
 } from './checks.js';
 
@@ -79,7 +79,7 @@ describe('the original of a restored copy', () => {
       undefined,
     ],
   ])('%s [S5.60]', (_, metadata, status, origin) => {
-    expect(originOf(execution({ metadata, status }))).toBe(origin);
+    expect(findOriginalExecutionUid(execution({ metadata, status }))).toBe(origin);
   });
 
   it('may have kept running, which the rejection message mentions [S5.60]', () => {

@@ -5,22 +5,22 @@ import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { SignalResult } from '../../../client/runs/calls.js';
 import type { PlanLock } from '../lock/plan-lock.js';
-import { letGo } from '../status/finalizer.js';
+import { releaseFinishedExecution } from '../status/finalizer.js';
 import { refusedStatus } from '../status/projection.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { ABANDONED } from './checks.js';
+import { ABANDONED_REASON } from './checks.js';
 import { refOf } from '../../core/object-ref.js';
-import { identityOf } from './identity.js';
-import { fieldsOf } from '../log-fields.js';
+import { executionIdentityOf } from './identity.js';
+import { executionLogFields } from '../log-fields.js';
 
 /** Reasons for executions that this bridge does not own. Their metadata is evidence and is left unchanged. */
-const FOREIGN: ReadonlySet<string> = new Set(['RestoredCopy', ABANDONED]);
+const FOREIGN_REASONS: ReadonlySet<string> = new Set(['RestoredCopy', ABANDONED_REASON]);
 
 /**
  * Ends an execution that never started. Does nothing if another replica has started or ended it in the meantime. The
  * decision is based on the live object, not on the argument.
  */
-export async function endUnstarted(
+export async function endUnstartedExecution(
   deps: DrDeps,
   plans: PlanLock,
   execution: DRPlanExecution,
@@ -28,7 +28,7 @@ export async function endUnstarted(
 ): Promise<void> {
   const { caches } = deps;
   const at = new Date().toISOString();
-  const identity = identityOf(execution);
+  const identity = executionIdentityOf(execution);
   const workflowId = runWorkflowId({ cluster: deps.cluster, ...identity });
   const isDecided = ({ status }: DRPlanExecution): boolean =>
     isTerminalExecution(status?.phase) || status?.temporal?.workflowId === workflowId;
@@ -48,11 +48,12 @@ export async function endUnstarted(
   const { annotations } = live.metadata;
   const isStamped =
     annotations?.[ANNOTATIONS.stamp] === identity.uid || annotations?.[ANNOTATIONS.admission] !== undefined;
-  const sent = isStamped && !FOREIGN.has(refusal.reason) ? await cancelRun() : 'notRunning';
+  const sent = isStamped && !FOREIGN_REASONS.has(refusal.reason) ? await cancelRun() : 'notRunning';
   // The run did start; it will write its own terminal status.
   if (sent === 'accepted' && phase === 'Cancelled') return;
   // Release the plan first, because a finished execution must not hold the lock.
-  if (refusal.reason === ABANDONED) await plans.abandon(execution, identity, { phase, completionTime: at });
+  if (refusal.reason === ABANDONED_REASON)
+    await plans.abandon(execution, identity, { phase, completionTime: at });
   else await plans.giveBack(execution, identity);
   const result = await deps.writer.status(caches.executions, refOf(execution), (current) =>
     isDecided(current)
@@ -62,8 +63,8 @@ export async function endUnstarted(
   // The start was recorded in the meantime. The lock has been released, so the run must not continue.
   if (result.kind === 'unchanged' && !isTerminalExecution(result.object.status?.phase)) await cancelRun();
   if (result.kind !== 'written') return;
-  await letGo(deps, result.object, { isForeign: FOREIGN.has(refusal.reason) });
-  deps.log.info({ ...fieldsOf(execution), phase, ...refusal }, 'execution ended without a run');
+  await releaseFinishedExecution(deps, result.object, { isForeign: FOREIGN_REASONS.has(refusal.reason) });
+  deps.log.info({ ...executionLogFields(execution), phase, ...refusal }, 'execution ended without a run');
   deps.events.record(execution, {
     type: phase === 'Failed' ? 'Warning' : 'Normal',
     reason: `${identity.operation === 'Revert' ? 'Revert' : 'Execution'}${phase}`,

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { workflowKey } from '../../../api/plan/snapshot/snapshot.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { Action } from '../../../api/plan/types.js';
-import { checkFits } from './fits.js';
+import { checkRunFitsPayloadLimit } from './fits.js';
 
 const workflow = { name: 'w', namespace: 'ns' };
 
@@ -48,7 +48,7 @@ const actionsOf = (count: number, more: (name: string) => Partial<Action> = () =
 
 describe('the size check admits only plans that can be run and reverted [S6.10]', () => {
   it('accepts 2,000 actions with 90-byte names', () => {
-    expect(checkFits(snapshotOf(actionsOf(100)))).toBeUndefined();
+    expect(checkRunFitsPayloadLimit(snapshotOf(actionsOf(100)))).toBeUndefined();
   });
 
   it('accepts 2,000 actions that each have a custom rollback', () => {
@@ -56,12 +56,12 @@ describe('the size check admits only plans that can be run and reverted [S6.10]'
       type: 'KubernetesResource',
       resource: { operation: 'Apply', manifest: manifest('c') },
     };
-    expect(checkFits(snapshotOf(actionsOf(100, () => ({ rollback }))))).toBeUndefined();
+    expect(checkRunFitsPayloadLimit(snapshotOf(actionsOf(100, () => ({ rollback }))))).toBeUndefined();
   });
 
   it('accepts conditions on the phases of earlier actions', () => {
     const when = "!phases.exists(p, phases[p] == 'Failed')";
-    expect(checkFits(snapshotOf(actionsOf(100, () => ({ when }))))).toBeUndefined();
+    expect(checkRunFitsPayloadLimit(snapshotOf(actionsOf(100, () => ({ when }))))).toBeUndefined();
   });
 
   it('counts an HTTP response that rollbacks read at its maximum size', () => {
@@ -73,7 +73,7 @@ describe('the size check admits only plans that can be run and reverted [S6.10]'
     };
     // 99 actions read one 4 KiB response. Repeating it for each reader would take 8 MiB over 20 stages.
     const readers = actionsOf(99, () => ({ type: 'HTTP', resource: undefined, http, rollback }));
-    expect(checkFits(snapshotOf([ask, ...readers]))).toBeUndefined();
+    expect(checkRunFitsPayloadLimit(snapshotOf([ask, ...readers]))).toBeUndefined();
     const own = (count: number): Action[] =>
       actionsOf(count, (name) => ({
         type: 'HTTP',
@@ -81,8 +81,8 @@ describe('the size check admits only plans that can be run and reverted [S6.10]'
         http,
         rollback: { type: 'HTTP', http: { ...http, body: `{{ .outputs.${name}.httpResponse.body }}` } },
       }));
-    expect(checkFits(snapshotOf(own(5)))).toBeUndefined();
-    expect(checkFits(snapshotOf(own(100)))).toMatchObject({
+    expect(checkRunFitsPayloadLimit(snapshotOf(own(5)))).toBeUndefined();
+    expect(checkRunFitsPayloadLimit(snapshotOf(own(100)))).toMatchObject({
       reason: 'PlanTooLarge',
       message: expect.stringMatching(/^a revert of the run would need/) as string,
     });
@@ -95,7 +95,7 @@ describe('the size check admits only plans that can be run and reverted [S6.10]'
       name: nameOf(index),
       dependsOn: [1, 2, 3, 4].filter((back) => back <= index).map((back) => nameOf(index - back)),
     }));
-    const refusal = checkFits(snapshotOf(actions));
+    const refusal = checkRunFitsPayloadLimit(snapshotOf(actions));
     expect(refusal).toMatchObject({ reason: 'PlanTooLarge' });
     expect(refusal?.message).toMatch(
       /^(a revert of )?the run would need \d{4} KiB of input, but Temporal accepts at most 1984 KiB; split/,

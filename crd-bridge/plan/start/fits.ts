@@ -4,15 +4,15 @@ import { findDescriptor } from '../../../api/plan/actions/table.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { ActionStatus, DRPlanExecution, StageStatus } from '../../../api/plan/types.js';
 import { MAX_STATUS_BYTES } from '../status/size-guard.js';
-import { checkInputSize, workOf } from './work.js';
-import type { Work } from './work.js';
+import { checkRunInputSize, compileWork } from './work.js';
+import type { RunWork } from './work.js';
 
 /** Maximum size in bytes of an action in the run input, excluding its own strings. */
 const ACTION_BYTES = 1024;
 /** Maximum size in bytes of an action's outputs, if its type declares no limit. */
 const OUTPUT_BYTES = 700;
 /** An input whose estimate is below this size fits, so it does not need to be built and measured. */
-const SURELY_FITS_BYTES = 512 * 1024;
+const SMALL_INPUT_BYTES = 512 * 1024;
 
 /**
  * Checks that Temporal will accept both a run of the plan and the revert of the completed run, because a run that
@@ -21,26 +21,26 @@ const SURELY_FITS_BYTES = 512 * 1024;
  *
  * @param snapshot a snapshot that compiles
  */
-export function checkFits(snapshot: Snapshot): Refusal | undefined {
-  if (isSurelySmall(snapshot)) return undefined;
-  const work = workOf(snapshot, undefined);
-  const tooLarge = checkInputSize(work);
+export function checkRunFitsPayloadLimit(snapshot: Snapshot): Refusal | undefined {
+  if (isSnapshotSmall(snapshot)) return undefined;
+  const work = compileWork(snapshot, undefined);
+  const tooLarge = checkRunInputSize(work);
   if (tooLarge !== undefined) return tooLarge;
   const { plan } = snapshot;
   const done: DRPlanExecution = {
     metadata: { name: plan.name, namespace: plan.namespace, uid: plan.uid },
     spec: { planRef: plan.name, operationType: 'Execute' },
-    status: { phase: 'Succeeded', stageStatuses: work.statuses.map(asDone) },
+    status: { phase: 'Succeeded', stageStatuses: work.statuses.map(markSucceeded) },
   };
-  const revert = workOf(snapshot, done);
-  return checkInputSize(revert, { isForeseen: true, more: readByRollbacks(revert) });
+  const revert = compileWork(snapshot, done);
+  return checkRunInputSize(revert, { isForeseen: true, more: estimateRollbackOutputBytes(revert) });
 }
 
 /**
  * Returns the maximum total size of the outputs that rollbacks read. A revert carries each output once, and the total
  * cannot exceed the status size limit.
  */
-function readByRollbacks({ input }: Work): number {
+function estimateRollbackOutputBytes({ input }: RunWork): number {
   const bytes = input.undo.flatMap((stage) => {
     const types = new Map<string, string>();
     const read = new Set<string>();
@@ -57,10 +57,11 @@ function readByRollbacks({ input }: Work): number {
 }
 
 /** Whether a snapshot is small enough that its run is known to fit without compiling it. Nearly all are. */
-export const isSurelySmall = (snapshot: Snapshot): boolean => atMost(snapshot) < SURELY_FITS_BYTES;
+export const isSnapshotSmall = (snapshot: Snapshot): boolean =>
+  estimateMaxInputBytes(snapshot) < SMALL_INPUT_BYTES;
 
 /** Returns an upper bound for the run input: the workflow and parameter text for each use, plus per-action overhead. */
-function atMost({ plan, workflows, params }: Snapshot): number {
+function estimateMaxInputBytes({ plan, workflows, params }: Snapshot): number {
   const sizes = new Map(
     Object.entries(workflows).map(([key, { spec }]) => [
       key,
@@ -75,7 +76,7 @@ function atMost({ plan, workflows, params }: Snapshot): number {
   }, JSON.stringify(plan.spec.stages).length);
 }
 
-function asDone(stage: StageStatus): StageStatus {
+function markSucceeded(stage: StageStatus): StageStatus {
   let order = 0;
   const action = (status: ActionStatus): ActionStatus => ({
     ...status,

@@ -11,7 +11,7 @@ import { refOf } from '../../core/object-ref.js';
 type HoldDeps = Pick<DrDeps, 'caches' | 'writer'>;
 
 /** The reason why an execution is waiting. */
-export interface Wait {
+export interface StartWaitReason {
   reason: string;
   message: string;
 }
@@ -21,15 +21,15 @@ export interface Wait {
  *
  * @returns whether the execution exists and belongs to this bridge
  */
-export async function hold(
+export async function holdExecution(
   deps: HoldDeps,
   execution: CachedExecution,
-  { reason, message }: Wait,
+  { reason, message }: StartWaitReason,
 ): Promise<boolean> {
   const { caches, writer } = deps;
   if ((checkAbandoned(execution) ?? checkRestored(execution)) !== undefined) return false;
   // A phase without Drover's stamp would make the execution appear to belong to another controller.
-  if ((await stamp(deps, execution)) === undefined) return false;
+  if ((await claimExecution(deps, execution)) === undefined) return false;
   await writer.status(caches.executions, refOf(execution), ({ status, metadata }) =>
     status?.temporal !== undefined || isTerminalExecution(status?.phase)
       ? undefined
@@ -39,13 +39,13 @@ export async function hold(
 }
 
 /** Reports why the execution is waiting, and requeues it after `ms`. */
-export async function holdFor(
+export async function holdExecutionAndRequeue(
   deps: HoldDeps,
   ms: number,
   execution: CachedExecution,
-  wait: Wait,
+  wait: StartWaitReason,
 ): Promise<StartDecision> {
-  return (await hold(deps, execution, wait)) ? { kind: 'wait', ms } : { kind: 'refused' };
+  return (await holdExecution(deps, execution, wait)) ? { kind: 'wait', ms } : { kind: 'refused' };
 }
 
 /**
@@ -53,7 +53,7 @@ export async function holdFor(
  * written these on executions that it admitted, except for the UID, which is not known at that point. Without admission
  * they are written here.
  */
-export async function stamp(
+export async function claimExecution(
   { caches, writer }: HoldDeps,
   execution: CachedExecution,
 ): Promise<CachedExecution | undefined> {

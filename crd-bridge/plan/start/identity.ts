@@ -3,7 +3,7 @@ import type { TemporalIdentity } from '../../core/temporal-identity.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
 
 /** Returns the fields of an execution that its plan's status refers to. */
-export function identityOf(execution: DRPlanExecution): ExecutionIdentity {
+export function executionIdentityOf(execution: DRPlanExecution): ExecutionIdentity {
   const { name, namespace = 'default', uid = '' } = execution.metadata;
   const { operationType: operation, revertExecutionRef: target, mode } = execution.spec;
   return {
@@ -16,5 +16,7 @@ export function identityOf(execution: DRPlanExecution): ExecutionIdentity {
   };
 }
 
-export const nameOfTemporal = (temporal: (TemporalIdentity & { namespace?: string }) | undefined): string =>
+export const formatTemporalIdentity = (
+  temporal: (TemporalIdentity & { namespace?: string }) | undefined,
+): string =>
   `Temporal namespace ${temporal?.namespaceId ?? ''}${temporal?.namespace === undefined ? '' : ` (${temporal.namespace})`}${temporal?.clusterId === undefined ? '' : ` of cluster ${temporal.clusterId}`}`;

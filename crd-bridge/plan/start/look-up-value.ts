@@ -8,12 +8,12 @@ import type { KubeClient, KubeList } from '../../../kube/client.js';
 import { isRetryable, KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
-import { refuse } from './refused.js';
+import { rejectStart } from './refused.js';
 
 /** Maximum number of objects that a selector may match. More is most likely a mistake. */
 const MAX_MATCHES = 5000;
 /** Maximum number of names listed when several objects match but only one is expected. */
-const NAMED_MATCHES = 5;
+const MAX_LISTED_MATCHES = 5;
 /** Maximum length of a value, in characters. */
 export const MAX_VALUE_CHARACTERS = 4096;
 
@@ -34,53 +34,56 @@ export interface FoundValue {
  * Finds the object that a reference names or selects, and reads one value from it.
  *
  * @param ref the reference, with placeholders already rendered
- * @param who the parameter's name as it appears in messages
+ * @param paramLabel the parameter's name as it appears in messages
  * @throws {@link Refused} `ValueNotFound`, `ValueAmbiguous`, `ValueInvalid`, `ValueForbidden` or `SecretRefused`;
  *   `KubeError` if a retry may succeed
  */
 export async function lookUpValue(
   ref: ManifestRef,
   context: LookupContext,
-  who: string,
+  paramLabel: string,
 ): Promise<FoundValue> {
-  const object = await findObject(ref, context, who);
+  const object = await findObject(ref, context, paramLabel);
   const { name, namespace, uid, resourceVersion } = object.metadata;
-  const shown = `${ref.kind} "${namespace === undefined ? '' : `${namespace}/`}${name}"`;
+  const objectLabel = `${ref.kind} "${namespace === undefined ? '' : `${namespace}/`}${name}"`;
   const path = readJsonPath(ref.jsonPath);
-  if (!path.ok) return refuse('InvalidField', `${who}: jsonPath ${path.problem}`);
+  if (!path.ok) return rejectStart('InvalidField', `${paramLabel}: jsonPath ${path.problem}`);
   const found = findByPath(path.steps, object).filter((value) => value !== undefined && value !== null);
   if (found.length === 0 || found.every((value) => value === '')) {
-    return refuse('ValueNotFound', `${who}: ${shown} has no value at ${ref.jsonPath}; nothing was started`);
+    return rejectStart(
+      'ValueNotFound',
+      `${paramLabel}: ${objectLabel} has no value at ${ref.jsonPath}; nothing was started`,
+    );
   }
   if (found.some((value) => Array.isArray(value) || isObject(value))) {
-    return refuse(
+    return rejectStart(
       'ValueInvalid',
-      `${who}: ${shown} has an object or a list at ${ref.jsonPath}, not a single value; select one of its fields`,
+      `${paramLabel}: ${objectLabel} has an object or a list at ${ref.jsonPath}, not a single value; select one of its fields`,
     );
   }
   // Several values are joined as kubectl prints them.
   const value = found.length === 1 ? (found[0] as Scalar) : found.map(String).join(' ');
   if (String(value).length > MAX_VALUE_CHARACTERS) {
-    return refuse(
+    return rejectStart(
       'ValueInvalid',
-      `${who}: ${shown} has ${String(value).length} characters at ${ref.jsonPath}; the maximum is ${MAX_VALUE_CHARACTERS}`,
+      `${paramLabel}: ${objectLabel} has ${String(value).length} characters at ${ref.jsonPath}; the maximum is ${MAX_VALUE_CHARACTERS}`,
     );
   }
   return {
     value,
     source: {
-      from: `${ref.apiVersion} ${shown} ${ref.jsonPath}`,
+      from: `${ref.apiVersion} ${objectLabel} ${ref.jsonPath}`,
       ...(uid !== undefined && { uid }),
       ...(resourceVersion !== undefined && { resourceVersion }),
     },
   };
 }
 
-async function findObject(ref: ManifestRef, context: LookupContext, who: string): Promise<KubeObject> {
+async function findObject(ref: ManifestRef, context: LookupContext, paramLabel: string): Promise<KubeObject> {
   const { apiVersion, kind, name = '', namespace = '', labelSelector = '' } = ref;
   // Always rejected, because the Secret's value would be stored in the snapshot.
   if (kind.toLowerCase() === 'secret')
-    return refuse('SecretRefused', `${who}: a parameter cannot be read from a Secret`);
+    return rejectStart('SecretRefused', `${paramLabel}: a parameter cannot be read from a Secret`);
   const where = `in namespace "${namespace}"`;
   try {
     const { namespaced } = await context.kube.resolve(apiVersion, kind);
@@ -88,14 +91,14 @@ async function findObject(ref: ManifestRef, context: LookupContext, who: string)
     if (name !== '') {
       const object = await context.kube.get({ apiVersion, kind, name, ...scope });
       if (object !== undefined) return object;
-      return refuse(
+      return rejectStart(
         'ValueNotFound',
-        `${who}: there is no ${kind} "${name}" ${namespaced ? where : ''}; create it, or set the parameter in the execution`,
+        `${paramLabel}: there is no ${kind} "${name}" ${namespaced ? where : ''}; create it, or set the parameter in the execution`,
       );
     }
-    const what = `${who}: ${labelSelector === '' ? `${kind}s` : `${kind}s with ${labelSelector}`} ${where}`;
+    const what = `${paramLabel}: ${labelSelector === '' ? `${kind}s` : `${kind}s with ${labelSelector}`} ${where}`;
     const selection = { ...scope, ...(labelSelector !== '' && { labelSelector }) };
-    return await pick(listPages<KubeObject>(context.kube, { apiVersion, kind }, selection), ref, what);
+    return await selectByAge(listPages<KubeObject>(context.kube, { apiVersion, kind }, selection), ref, what);
   } catch (error) {
     if (!(error instanceof KubeError) || isRetryable(error)) throw error;
     const reason =
@@ -108,7 +111,7 @@ async function findObject(ref: ManifestRef, context: LookupContext, who: string)
       error.code === 403
         ? `; looked up as ${context.identity}: grant it permission to ${name === '' ? 'list' : 'get'} them, and grant the bridge permission to impersonate it`
         : '';
-    return refuse(reason, `${who}: ${error.message}${hint}`);
+    return rejectStart(reason, `${paramLabel}: ${error.message}${hint}`);
   }
 }
 
@@ -116,7 +119,7 @@ async function findObject(ref: ManifestRef, context: LookupContext, who: string)
  * Selects one object by age, breaking ties by name so that the choice is deterministic. Only a few objects are held in
  * memory at a time.
  */
-async function pick(
+async function selectByAge(
   pages: AsyncIterable<KubeList<KubeObject>>,
   { select = 'Last' }: ManifestRef,
   what: string,
@@ -128,19 +131,19 @@ async function pick(
   for await (const { items } of pages) {
     count += items.length;
     if (count > MAX_MATCHES) {
-      return refuse('ValueAmbiguous', `${what}: more than ${MAX_MATCHES} match; narrow labelSelector`);
+      return rejectStart('ValueAmbiguous', `${what}: more than ${MAX_MATCHES} match; narrow labelSelector`);
     }
     first = [...first, ...items]
       .sort((a, b) => sign * (created(a) - created(b) || (a.metadata.name < b.metadata.name ? -1 : 1)))
-      .slice(0, NAMED_MATCHES);
+      .slice(0, MAX_LISTED_MATCHES);
   }
   const [chosen] = first;
   if (chosen === undefined) {
-    return refuse('ValueNotFound', `${what}: none found; nothing was started`);
+    return rejectStart('ValueNotFound', `${what}: none found; nothing was started`);
   }
   if (select === 'Single' && count > 1) {
     const names = first.map(({ metadata }) => metadata.name);
-    return refuse(
+    return rejectStart(
       'ValueAmbiguous',
       `${what}: select is Single, but there are ${count}: ${names.join(', ')}${count > names.length ? ', …' : ''}`,
     );

@@ -2,7 +2,7 @@
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { findCondition } from '../../core/conditions.js';
-import { executedByOf, holds } from '../lock/plan-state.js';
+import { findExecutionInEffect, isPlanLockHeldBy } from '../lock/plan-state.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
 
 /** The plan's phase must allow the operation (S5.6). A Revert is allowed in every phase. */
@@ -12,7 +12,7 @@ export function checkPlanPhase(
   identity: ExecutionIdentity,
 ): Refusal | undefined {
   // If this execution already holds the lock, the phase may be out of date and the lock decides.
-  if (execution.spec.operationType === 'Revert' || holds(plan.status?.currentExecution, identity))
+  if (execution.spec.operationType === 'Revert' || isPlanLockHeldBy(plan.status?.currentExecution, identity))
     return undefined;
   const { phase } = plan.status ?? {};
   const name = plan.metadata.name;
@@ -20,17 +20,17 @@ export function checkPlanPhase(
     const why = findCondition(plan.status?.conditions, 'Ready');
     return planInvalid(name, why?.reason ?? 'unknown', why?.message ?? 'see its status');
   }
-  if (phase === 'Executed' && execution.spec.rerun !== 'Allowed' && !isForExecuted(execution)) {
+  if (phase === 'Executed' && execution.spec.rerun !== 'Allowed' && !actsOnExecutedPlan(execution)) {
     return {
       reason: 'PlanExecuted',
-      message: `plan "${name}" was executed by "${executedByOf(plan.status)?.name ?? plan.status?.lastExecutionRef ?? 'another execution'}" and has not been reverted; revert that execution first, set spec.mode: Upgrade or Delete, or set spec.rerun: Allowed to execute it again`,
+      message: `plan "${name}" was executed by "${findExecutionInEffect(plan.status)?.name ?? plan.status?.lastExecutionRef ?? 'another execution'}" and has not been reverted; revert that execution first, set spec.mode: Upgrade or Delete, or set spec.rerun: Allowed to execute it again`,
     };
   }
   return undefined;
 }
 
 /** The modes Upgrade, Delete and Rollback act on a plan that has already been executed. */
-const isForExecuted = ({ spec }: DRPlanExecution): boolean =>
+const actsOnExecutedPlan = ({ spec }: DRPlanExecution): boolean =>
   spec.mode === 'Upgrade' || spec.mode === 'Delete' || spec.mode === 'Rollback';
 
 export const planInvalid = (plan: string, reason: string, message: string): Refusal => ({

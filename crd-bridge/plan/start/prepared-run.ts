@@ -9,18 +9,18 @@ import { refOf } from '../../core/object-ref.js';
 import type { WriteResult } from '../../core/status-writer.js';
 import { startDeadline } from './checks.js';
 import { startedStatus } from '../status/projection.js';
-import { memoOf, vouchedMemo } from './run-memo.js';
-import { sealInput } from './seal-input.js';
+import { buildSealedMemo, readVerifiedMemo } from './run-memo.js';
+import { sealRunInput } from './seal-input.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import type { Work } from './work.js';
+import type { RunWork } from './work.js';
 
 const LARGE_RUN_ACTIONS = 1000;
 
 /** A run that has passed all checks. */
-export interface RunToBegin {
+export interface RunToStart {
   execution: CachedExecution;
   run: RunIdentity;
-  work: Work;
+  work: RunWork;
   /**
    * Whether any parameter values were looked up. If so, another replica may have started the run with different values.
    */
@@ -31,18 +31,18 @@ export interface RunToBegin {
   refuse: (refusal: Refusal) => Promise<void>;
 }
 
-export function prepareRun(deps: DrDeps, begin: RunToBegin): PreparedRun {
-  const memo = memoOf(begin.run, begin.sealKey, deps.sealer);
+export function prepareRun(deps: DrDeps, toStart: RunToStart): PreparedRun {
+  const memo = buildSealedMemo(toStart.run, toStart.sealKey, deps.sealer);
   return {
-    start: () => startRun(deps, begin, memo),
-    adopt: (found) => adoptRun(deps, begin, found),
-    record: ({ runId }) => recordRun(deps, begin, runId),
+    start: () => startRun(deps, toStart, memo),
+    adopt: (found) => adoptRun(deps, toStart, found),
+    record: ({ runId }) => recordRun(deps, toStart, runId),
   };
 }
 
 function startRun(
   deps: DrDeps,
-  { execution, run, work }: RunToBegin,
+  { execution, run, work }: RunToStart,
   memo: RunMemo,
 ): ReturnType<PreparedRun['start']> {
   const workflowId = runWorkflowId(run);
@@ -63,7 +63,7 @@ function startRun(
         DrPhase: 'Running',
       },
     }),
-    input: sealInput(
+    input: sealRunInput(
       {
         run,
         startDeadline: startDeadline(execution).toISOString(),
@@ -84,10 +84,10 @@ function startRun(
  */
 async function adoptRun(
   { sealer }: Pick<DrDeps, 'sealer'>,
-  { run, refuse }: RunToBegin,
+  { run, refuse }: RunToStart,
   found: RunDescription,
 ): Promise<boolean> {
-  if ((await vouchedMemo(found, run.uid, sealer)) !== undefined) return true;
+  if ((await readVerifiedMemo(found, run.uid, sealer)) !== undefined) return true;
   await refuse({
     reason: 'WorkflowIdTaken',
     message: `workflow "${found.workflowId}" already exists and was not started by a bridge, so no actions were run; check who can start workflows in this Temporal namespace, then create a new execution`,
@@ -95,10 +95,10 @@ async function adoptRun(
   return false;
 }
 
-async function recordRun(deps: DrDeps, begin: RunToBegin, runId: string): Promise<void> {
-  const { execution, run, isLookedUp, work, sealKey } = begin;
+async function recordRun(deps: DrDeps, toStart: RunToStart, runId: string): Promise<void> {
+  const { execution, run, isLookedUp, work, sealKey } = toStart;
   const workflowId = runWorkflowId(run);
-  const started = { ...run, snapshot: isLookedUp ? await startedSnapshot(deps, run) : run.snapshot };
+  const started = { ...run, snapshot: isLookedUp ? await findStartedSnapshot(deps, run) : run.snapshot };
   const result = await deps.writer.status(deps.caches.executions, refOf(execution), ({ status, metadata }) =>
     // Another replica was faster, and its status is newer.
     status?.temporal !== undefined || isTerminalExecution(status?.phase)
@@ -120,24 +120,24 @@ async function recordRun(deps: DrDeps, begin: RunToBegin, runId: string): Promis
           message: `run "${workflowId}" was started`,
         }),
   );
-  await stopUnwanted(deps, workflowId, result);
-  if (result.kind === 'written') tellStart(deps, execution, run);
+  await cancelIfOrphaned(deps, workflowId, result);
+  if (result.kind === 'written') recordStartEvent(deps, execution, run);
 }
 
 /**
  * Returns the snapshot that the run actually uses. Replicas that looked up values at different times may have built
  * different snapshots.
  */
-async function startedSnapshot(
+async function findStartedSnapshot(
   { runs, sealer }: Pick<DrDeps, 'runs' | 'sealer'>,
   run: RunIdentity,
 ): Promise<SnapshotRef> {
-  const memo = await vouchedMemo(await runs.describe(runWorkflowId(run)), run.uid, sealer);
+  const memo = await readVerifiedMemo(await runs.describe(runWorkflowId(run)), run.uid, sealer);
   return memo === undefined || memo.snapshot.digest === run.snapshot.digest ? run.snapshot : memo.snapshot;
 }
 
 /** Cancels a run whose execution was ended or deleted while the run was starting. */
-async function stopUnwanted(
+async function cancelIfOrphaned(
   { runs }: Pick<DrDeps, 'runs'>,
   workflowId: string,
   result: WriteResult<CachedExecution>,
@@ -151,7 +151,11 @@ async function stopUnwanted(
   }
 }
 
-function tellStart({ events }: Pick<DrDeps, 'events'>, execution: CachedExecution, run: RunIdentity): void {
+function recordStartEvent(
+  { events }: Pick<DrDeps, 'events'>,
+  execution: CachedExecution,
+  run: RunIdentity,
+): void {
   const isExecute = run.operation === 'Execute';
   const subject = isExecute
     ? `started plan "${run.plan.name}"`

@@ -3,7 +3,7 @@ import type { Problem } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 
 /** Thrown to abort the preparation of a start from any call depth. Caught by `prepare`. */
-export class Refused extends Error {
+export class StartRejectedError extends Error {
   readonly refusal: Refusal;
   constructor(refusal: Refusal) {
     super(refusal.message);
@@ -12,17 +12,17 @@ export class Refused extends Error {
 }
 
 /** Aborts the preparation of a start. */
-export const refuse = (reason: string, message: string): never => {
-  throw new Refused({ reason, message });
+export const rejectStart = (reason: string, message: string): never => {
+  throw new StartRejectedError({ reason, message });
 };
 
 /** Aborts the preparation of a start if a check returned a rejection. */
-export function throwIf(refusal: Refusal | undefined): void {
-  if (refusal !== undefined) throw new Refused(refusal);
+export function throwIfRejected(refusal: Refusal | undefined): void {
+  if (refusal !== undefined) throw new StartRejectedError(refusal);
 }
 
 /** Combines validation problems into one rejection. The first error supplies the reason. */
-export function refusalOf(problems: readonly Problem[]): Refusal {
+export function problemsToRefusal(problems: readonly Problem[]): Refusal {
   const errors = errorsOf(problems);
   return { reason: errors[0]?.reason ?? 'Invalid', message: describeProblems(errors) };
 }

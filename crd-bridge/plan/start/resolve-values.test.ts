@@ -3,20 +3,20 @@ import type { Snapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { Parameter } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { resolveValues } from './resolve-values.js';
+import { resolveParameterValues } from './resolve-values.js';
 
 /** A fake cluster with the objects of one namespace. It records every get. */
 function cluster(objects: KubeObject[]) {
-  const asked: string[] = [];
+  const reads: string[] = [];
   const kube = {
     resolve: () => Promise.resolve({ namespaced: true }),
     get: ({ namespace, name }: { namespace: string; name: string }) => {
-      asked.push(`${namespace}/${name}`);
+      reads.push(`${namespace}/${name}`);
       return Promise.resolve(objects.find((object) => object.metadata.name === name));
     },
     list: () => Promise.resolve({ metadata: { resourceVersion: '1' }, items: objects }),
   } as unknown as KubeClient;
-  return { asked, context: { kube, identity: 'test-user', namespace: 'ns', executionName: 'e' } };
+  return { asked: reads, context: { kube, identity: 'test-user', namespace: 'ns', executionName: 'e' } };
 }
 
 const site = (name: string, region: string, created = '2026-01-01T00:00:00Z'): KubeObject => ({
@@ -56,8 +56,8 @@ const snapshotOf = (levels: {
 });
 
 it('resolves a repeated reference once, and records the source of each value [S1.23]', async () => {
-  const { asked, context } = cluster([site('here', 'eu')]);
-  const { plan, resolved } = await resolveValues(
+  const { asked: reads, context } = cluster([site('here', 'eu')]);
+  const { plan, resolved } = await resolveParameterValues(
     snapshotOf({ global: [from('a', { name: 'here' }), from('b', { name: 'here' })] }),
     context,
   );
@@ -65,7 +65,7 @@ it('resolves a repeated reference once, and records the source of each value [S1
     { name: 'a', value: 'eu' },
     { name: 'b', value: 'eu' },
   ]);
-  expect(asked).toEqual(['ns/here']);
+  expect(reads).toEqual(['ns/here']);
   const source = { from: 'v1 ConfigMap "ns/here" {.data.region}', uid: 'uid-here', resourceVersion: '7' };
   expect(resolved).toEqual([
     { path: 'plan.spec.globalParams[0]', name: 'a', ...source },
@@ -74,8 +74,12 @@ it('resolves a repeated reference once, and records the source of each value [S1
 });
 
 it('lets a reference use values from lower levels, and skips references that the execution overrides [S1.23]', async () => {
-  const { asked, context } = cluster([site('here', 'eu'), site('eu', 'north'), site('north-p', 'last')]);
-  const { plan, params } = await resolveValues(
+  const { asked: reads, context } = cluster([
+    site('here', 'eu'),
+    site('eu', 'north'),
+    site('north-p', 'last'),
+  ]);
+  const { plan, params } = await resolveParameterValues(
     snapshotOf({
       global: [from('region', { name: 'here' }), from('given', { name: 'nowhere' })],
       execution: [from('zone', { name: '$(params.region)' }), { name: 'given', value: 1 }],
@@ -83,7 +87,7 @@ it('lets a reference use values from lower levels, and skips references that the
     }),
     context,
   );
-  expect(asked).toEqual(['ns/here', 'ns/eu', 'ns/north-p']);
+  expect(reads).toEqual(['ns/here', 'ns/eu', 'ns/north-p']);
   expect(plan.spec.globalParams).toEqual([{ name: 'region', value: 'eu' }, { name: 'given' }]);
   expect(params).toEqual([
     { name: 'zone', value: 'north' },
@@ -104,7 +108,7 @@ it.each([
   async (select, chosen) => {
     const old = '2025-01-01T00:00:00Z';
     const { context } = cluster([site('c', 'c'), site('a', 'a', old), site('b', 'b', old)]);
-    const params = resolveValues(
+    const params = resolveParameterValues(
       snapshotOf({ execution: [from('x', { labelSelector: 'of=site', select })] }),
       context,
     ).then((snapshot) => snapshot.params);

@@ -2,12 +2,12 @@
 import { modeText } from '../../../api/plan/order/hooks.js';
 import type { ResolvedValue, Snapshot } from '../../../api/plan/snapshot/snapshot.js';
 import { RenderError, renderString } from '../../../api/plan/template/render.js';
-import { isPending } from '../../../api/plan/template/value-from.js';
+import { hasValueFrom } from '../../../api/plan/template/value-from.js';
 import type { ManifestRef } from '../../../api/plan/template/value-from.js';
 import type { Parameter, Scalar, Stage } from '../../../api/plan/types.js';
 import { lookUpValue } from './look-up-value.js';
 import type { FoundValue, LookupContext } from './look-up-value.js';
-import { refuse } from './refused.js';
+import { rejectStart } from './refused.js';
 
 /** The client and the execution that values are resolved for. */
 export interface ResolveContext extends LookupContext {
@@ -26,19 +26,19 @@ type Values = Record<string, Scalar>;
  * @throws {@link Refused} `ValueNotFound`, `ValueAmbiguous`, `ValueInvalid` or `ValueForbidden`; `KubeError` if a retry
  *   may succeed
  */
-export async function resolveValues(snapshot: Snapshot, context: ResolveContext): Promise<Snapshot> {
-  if (!hasPending(snapshot)) return snapshot;
+export async function resolveParameterValues(snapshot: Snapshot, context: ResolveContext): Promise<Snapshot> {
+  if (!hasUnresolvedValues(snapshot)) return snapshot;
   const { spec } = snapshot.plan;
   const { globalParams = [] } = spec;
-  const given = new Set(snapshot.params.filter(givesValue).map(({ name }) => name));
+  const given = new Set(snapshot.params.filter(suppliesValue).map(({ name }) => name));
   const resolver = createResolver(snapshot, context);
 
-  const global = await resolver.plain(globalParams, {
+  const global = await resolver.resolveLevel(globalParams, {
     path: 'plan.spec.globalParams',
     values: { ...literals(globalParams), ...literals(snapshot.params) },
     overridden: given,
   });
-  const params = await resolver.plain(snapshot.params, {
+  const params = await resolver.resolveLevel(snapshot.params, {
     path: 'execution.spec.params',
     values: { ...literals(global), ...literals(snapshot.params) },
   });
@@ -48,7 +48,7 @@ export async function resolveValues(snapshot: Snapshot, context: ResolveContext)
     for (const [w, use] of stage.workflows.entries()) {
       const own =
         use.params &&
-        (await resolver.plain(use.params, {
+        (await resolver.resolveLevel(use.params, {
           path: `plan.spec.stages[${s}].workflows[${w}].params`,
           values: { ...literals(global), ...literals(use.params), ...literals(params) },
           overridden: given,
@@ -68,12 +68,12 @@ export async function resolveValues(snapshot: Snapshot, context: ResolveContext)
   };
 }
 
-export const hasPending = ({ plan, params }: Snapshot): boolean =>
+export const hasUnresolvedValues = ({ plan, params }: Snapshot): boolean =>
   [
     ...params,
     ...(plan.spec.globalParams ?? []),
     ...plan.spec.stages.flatMap(({ workflows }) => workflows.flatMap((use) => use.params ?? [])),
-  ].some(isPending);
+  ].some(hasValueFrom);
 
 /** Resolves the values of one snapshot. */
 interface Resolver {
@@ -83,7 +83,7 @@ interface Resolver {
    * @param level.values the values available to placeholders in references
    * @param level.overridden the names to skip because a higher level supplies their value
    */
-  plain(
+  resolveLevel(
     entries: readonly Parameter[],
     level: { path: string; values: Values; overridden?: ReadonlySet<string> },
   ): Promise<Parameter[]>;
@@ -105,7 +105,7 @@ function createResolver(snapshot: Snapshot, context: ResolveContext): Resolver {
   const sources: ResolvedValue[] = [];
 
   /** Renders the placeholders in a reference. */
-  function render(ref: ManifestRef, params: Values, who: string): ManifestRef {
+  function render(ref: ManifestRef, params: Values, paramLabel: string): ManifestRef {
     const text = (template = ''): string => renderString(template, { ...scope, params }).trim();
     try {
       return {
@@ -116,20 +116,20 @@ function createResolver(snapshot: Snapshot, context: ResolveContext): Resolver {
       };
     } catch (error) {
       if (!(error instanceof RenderError)) throw error;
-      return refuse(error.reason, `${who}: ${error.message}`);
+      return rejectStart(error.reason, `${paramLabel}: ${error.message}`);
     }
   }
 
-  function lookUp(ref: ManifestRef, who: string): Promise<FoundValue> {
+  function lookUp(ref: ManifestRef, paramLabel: string): Promise<FoundValue> {
     const key = JSON.stringify(ref);
-    const looking = lookups.get(key) ?? lookUpValue(ref, context, who);
-    lookups.set(key, looking);
-    return looking;
+    const lookup = lookups.get(key) ?? lookUpValue(ref, context, paramLabel);
+    lookups.set(key, lookup);
+    return lookup;
   }
 
   return {
     sources,
-    async plain(entries, { path, values, overridden }) {
+    async resolveLevel(entries, { path, values, overridden }) {
       const result: Parameter[] = [];
       for (const [index, { valueFrom, ...rest }] of entries.entries()) {
         const { name } = rest;
@@ -149,14 +149,14 @@ function createResolver(snapshot: Snapshot, context: ResolveContext): Resolver {
   };
 }
 
-const givesValue = (entry: Parameter): boolean =>
-  isPending(entry) || (entry.value ?? entry.default ?? undefined) !== undefined;
+const suppliesValue = (entry: Parameter): boolean =>
+  hasValueFrom(entry) || (entry.value ?? entry.default ?? undefined) !== undefined;
 
 function literals(entries: readonly Parameter[]): Values {
   const values = Object.create(null) as Values;
   for (const entry of entries) {
     const value = entry.value ?? entry.default;
-    if (!isPending(entry) && value !== undefined && value !== null) values[entry.name] = value;
+    if (!hasValueFrom(entry) && value !== undefined && value !== null) values[entry.name] = value;
   }
   return values;
 }

@@ -2,7 +2,12 @@ import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { describe, expect, it } from 'vitest';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { FINALIZERS } from '../../../api/core/group.js';
-import { checkNewest, checkStays, checkTarget, openRevertsOf } from './revert-target.js';
+import {
+  checkTargetIsNewest,
+  checkTargetNotTerminating,
+  checkRevertTarget,
+  listOpenReverts,
+} from './revert-target.js';
 import type { CachedExecution } from '../types.js';
 
 const target = (
@@ -43,14 +48,14 @@ describe('the target of a revert', () => {
       'TargetNotAnExecute',
     ],
   ])('is validated when it is %s [S1.3] [S5.45]', (_, object, reason) => {
-    expect(checkTarget(revert(), object)?.reason).toBe(reason);
+    expect(checkRevertTarget(revert(), object)?.reason).toBe(reason);
   });
 
   it('must not be terminating', () => {
-    expect(checkStays(target())).toBeUndefined();
+    expect(checkTargetNotTerminating(target())).toBeUndefined();
     const { metadata, ...rest } = target();
-    const going = { ...rest, metadata: { ...metadata, deletionTimestamp: '2026-01-03T00:00:00Z' } };
-    expect(checkStays(going)?.reason).toBe('TargetBeingDeleted');
+    const terminating = { ...rest, metadata: { ...metadata, deletionTimestamp: '2026-01-03T00:00:00Z' } };
+    expect(checkTargetNotTerminating(terminating)?.reason).toBe('TargetBeingDeleted');
   });
 
   it('is needed by its unfinished reverts', () => {
@@ -58,7 +63,7 @@ describe('the target of a revert', () => {
     const deletionTimestamp = '2026-01-03T00:00:00Z';
     const held = { ...metadata, deletionTimestamp, finalizers: [FINALIZERS.execution] };
     const of = (part: Partial<DRPlanExecution>): number =>
-      openRevertsOf(target(), [{ ...revert(), ...part }]).length;
+      listOpenReverts(target(), [{ ...revert(), ...part }]).length;
     expect(of({})).toBe(1);
     expect(of({ status: { phase: 'Running' } })).toBe(1);
     expect(of({ status: { phase: 'Running' }, metadata: held })).toBe(1);
@@ -66,7 +71,7 @@ describe('the target of a revert', () => {
     expect(of({ status: { phase: 'Failed' } })).toBe(0);
     expect(of({ metadata: { ...metadata, namespace: 'other' } })).toBe(0);
     expect(of({ spec: { ...revert().spec, revertExecutionRef: 'another' } })).toBe(0);
-    expect(openRevertsOf(target(), [target({ phase: 'Running' }, 'run')])).toEqual([]);
+    expect(listOpenReverts(target(), [target({ phase: 'Running' }, 'run')])).toEqual([]);
   });
 
   it('must be the latest run that still has effects, unless forced [S5.45]', () => {
@@ -74,14 +79,18 @@ describe('the target of a revert', () => {
       ...target({ startTime: '2026-01-02T00:00:00Z' }, 'new'),
       stub: { hasEffects: true },
     };
-    expect(checkNewest(revert(), target(), [target(), newer])).toMatchObject({ reason: 'NotNewest' });
-    expect(checkNewest(revert({ force: true }), target(), [target(), newer])).toBeUndefined();
+    expect(checkTargetIsNewest(revert(), target(), [target(), newer])).toMatchObject({ reason: 'NotNewest' });
+    expect(checkTargetIsNewest(revert({ force: true }), target(), [target(), newer])).toBeUndefined();
     expect(
-      checkNewest(revert(), newer, [{ ...target(), stub: { hasEffects: true } }, newer]),
+      checkTargetIsNewest(revert(), newer, [{ ...target(), stub: { hasEffects: true } }, newer]),
     ).toBeUndefined();
-    expect(checkNewest(revert(), target(), [{ ...newer, stub: { hasEffects: false } }])).toBeUndefined();
     expect(
-      checkNewest(revert(), target(), [{ ...newer, status: { ...newer.status, revertedBy: { name: 'r' } } }]),
+      checkTargetIsNewest(revert(), target(), [{ ...newer, stub: { hasEffects: false } }]),
+    ).toBeUndefined();
+    expect(
+      checkTargetIsNewest(revert(), target(), [
+        { ...newer, status: { ...newer.status, revertedBy: { name: 'r' } } },
+      ]),
     ).toBeUndefined();
   });
 
@@ -94,32 +103,36 @@ describe('the target of a revert', () => {
       [run('middle', 2), run('newest', 3)],
       [run('newest', 3), run('middle', 2)],
     ]) {
-      expect(checkNewest(revert(), target(), [target(), ...runs])?.message).toContain('"newest"');
+      expect(checkTargetIsNewest(revert(), target(), [target(), ...runs])?.message).toContain('"newest"');
     }
     const row = { operationType: 'Execute', phase: 'Succeeded', startTime: '2026-01-04T00:00:00Z' };
     const deleted = { ...row, name: 'deleted', uid: 'deleted' };
-    expect(checkNewest(revert(), target(), [run('middle', 2)], [deleted])?.message).toContain('"deleted"');
+    expect(checkTargetIsNewest(revert(), target(), [run('middle', 2)], [deleted])?.message).toContain(
+      '"deleted"',
+    );
   });
 
   it('must not predate a successful run that was deleted, unless that run was reverted or the revert is forced', () => {
     const row = { name: 'new', uid: 'new', operationType: 'Execute', phase: 'Succeeded' };
     const later = { ...row, startTime: '2026-01-02T00:00:00Z' };
-    expect(checkNewest(revert(), target(), [target()], [later])).toMatchObject({
+    expect(checkTargetIsNewest(revert(), target(), [target()], [later])).toMatchObject({
       reason: 'NotNewest',
       message: expect.stringContaining('"new"') as string,
     });
-    expect(checkNewest(revert({ force: true }), target(), [target()], [later])).toBeUndefined();
+    expect(checkTargetIsNewest(revert({ force: true }), target(), [target()], [later])).toBeUndefined();
     const back = { name: 'b', uid: 'b', operationType: 'Revert', phase: 'Succeeded', revertOf: 'new' };
-    expect(checkNewest(revert(), target(), [target()], [back, later])).toBeUndefined();
-    expect(checkNewest(revert(), target(), [target()], [{ ...back, phase: 'Failed' }, later])?.reason).toBe(
-      'NotNewest',
-    );
+    expect(checkTargetIsNewest(revert(), target(), [target()], [back, later])).toBeUndefined();
+    expect(
+      checkTargetIsNewest(revert(), target(), [target()], [{ ...back, phase: 'Failed' }, later])?.reason,
+    ).toBe('NotNewest');
     const earlier = { ...row, startTime: '2025-12-31T00:00:00Z' };
-    expect(checkNewest(revert(), target(), [target()], [earlier])).toBeUndefined();
-    expect(checkNewest(revert(), target(), [target()], [{ ...later, phase: 'Cancelled' }])).toBeUndefined();
+    expect(checkTargetIsNewest(revert(), target(), [target()], [earlier])).toBeUndefined();
+    expect(
+      checkTargetIsNewest(revert(), target(), [target()], [{ ...later, phase: 'Cancelled' }]),
+    ).toBeUndefined();
     // The execution object takes precedence over its history row.
     const present: CachedExecution = { ...target({}, 'new'), stub: { hasEffects: false } };
-    expect(checkNewest(revert(), target(), [target(), present], [later])).toBeUndefined();
+    expect(checkTargetIsNewest(revert(), target(), [target(), present], [later])).toBeUndefined();
   });
 });
 

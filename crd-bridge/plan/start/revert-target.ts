@@ -6,7 +6,7 @@ import type { DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.j
 import type { CachedExecution } from '../types.js';
 
 /** Checks the rules that need only the two objects. The caller must determine what is left to undo. */
-export function checkTarget(
+export function checkRevertTarget(
   revert: DRPlanExecution,
   target: DRPlanExecution | undefined,
 ): Refusal | undefined {
@@ -58,7 +58,7 @@ export function checkTarget(
 }
 
 /** Rejects a target that is being deleted, because its saved undo data is deleted with it. */
-export function checkStays({ metadata }: DRPlanExecution): Refusal | undefined {
+export function checkTargetNotTerminating({ metadata }: DRPlanExecution): Refusal | undefined {
   if (metadata.deletionTimestamp === undefined) return undefined;
   return {
     reason: 'TargetBeingDeleted',
@@ -67,7 +67,7 @@ export function checkStays({ metadata }: DRPlanExecution): Refusal | undefined {
 }
 
 /** Lists the unfinished reverts of an execution. They need its saved data, above all the prior state of objects. */
-export const openRevertsOf = (
+export const listOpenReverts = (
   { metadata: { name, namespace }, spec: { planRef } }: DRPlanExecution,
   executions: readonly CachedExecution[],
 ): CachedExecution[] =>
@@ -86,14 +86,14 @@ export const isOpenRevert = ({ spec, status, metadata }: DRPlanExecution): boole
   (metadata.deletionTimestamp === undefined || metadata.finalizers?.includes(FINALIZERS.execution) === true);
 
 /** Rejects a revert that is out of order, because it would undo changes that a newer run depends on. */
-export function checkNewest(
+export function checkTargetIsNewest(
   revert: DRPlanExecution,
   target: DRPlanExecution,
   executions: readonly CachedExecution[],
   history: readonly ExecutionRecord[] = [],
 ): Refusal | undefined {
   if (revert.spec.force === true) return undefined;
-  const since = startOf(target);
+  const since = startedAt(target);
   const known = new Set(executions.map(({ metadata }) => metadata.uid));
   const present = executions
     .filter(
@@ -106,7 +106,7 @@ export function checkNewest(
         other.status?.revertedBy === undefined &&
         (other.stub?.hasEffects ?? false),
     )
-    .map((other) => ({ name: other.metadata.name, at: startOf(other), why: PRESENT }));
+    .map((other) => ({ name: other.metadata.name, at: startedAt(other), why: PRESENT }));
   const deleted = history
     .filter(
       ({ uid, operationType, phase }) =>
@@ -115,7 +115,7 @@ export function checkNewest(
         !known.has(uid) &&
         operationType === 'Execute' &&
         phase === 'Succeeded' &&
-        !history.some((row) => row.revertOf === uid && row.phase === 'Succeeded'),
+        !history.some((entry) => entry.revertOf === uid && entry.phase === 'Succeeded'),
     )
     .map(({ name, startTime }) => ({ name, at: Date.parse(startTime ?? ''), why: DELETED }));
   // Report the newest one, which must be reverted first.
@@ -131,5 +131,5 @@ const notNewest = (name: string, why: string): Refusal => ({
   message: `execution "${name}" of the same plan ${why}; revert it first if possible, or set spec.force: true`,
 });
 
-const startOf = ({ status, metadata }: DRPlanExecution): number =>
+const startedAt = ({ status, metadata }: DRPlanExecution): number =>
   Date.parse(status?.startTime ?? metadata.creationTimestamp ?? '');

@@ -17,18 +17,18 @@ export interface RevisionWrites {
   onWrite: OnWrite;
 }
 
-const KEEP_ATTEMPTS = 3;
+const MAX_ATTEMPTS = 3;
 
 /**
  * Creates a revision or, if it exists, marks it as used by copying the new annotations to it. Idempotent.
  *
  * @throws Error if the revision is deleted again after every attempt
  */
-export async function keepRevision(writes: RevisionWrites, revision: Revision): Promise<void> {
+export async function ensureRevision(writes: RevisionWrites, revision: Revision): Promise<void> {
   // The name contains the digest, so an existing revision has the same content and was written for another run. The
   // sweep, or the garbage collection of an earlier release's revision, can delete it between the two steps.
-  for (let attempt = 1; attempt <= KEEP_ATTEMPTS; attempt += 1) {
-    if ((await create(writes, revision)) || (await renew(writes, revision)) === 'kept') return;
+  for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
+    if ((await create(writes, revision)) || (await markUsed(writes, revision)) === 'kept') return;
   }
   throw new Error(
     `ControllerRevision ${revision.metadata.name} was deleted again after every attempt to store it`,
@@ -38,7 +38,7 @@ export async function keepRevision(writes: RevisionWrites, revision: Revision): 
 /** @returns false if a revision with this name exists */
 async function create(writes: RevisionWrites, revision: Revision): Promise<boolean> {
   try {
-    await counted(writes, 'create', () => writes.kube.create(revision));
+    await withWriteMetrics(writes, 'create', () => writes.kube.create(revision));
     return true;
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
@@ -54,11 +54,11 @@ async function create(writes: RevisionWrites, revision: Revision): Promise<boole
  * @returns `kept` if the revision exists with the expected content; `gone` if it does not exist or was deleted so that
  *   it can be recreated
  */
-async function renew(writes: RevisionWrites, revision: Revision): Promise<'kept' | 'gone'> {
+async function markUsed(writes: RevisionWrites, revision: Revision): Promise<'kept' | 'gone'> {
   const { kube } = writes;
   const { annotations } = revision.metadata;
   try {
-    const kept = await counted(writes, 'patch', () =>
+    const kept = await withWriteMetrics(writes, 'patch', () =>
       kube.patch<Revision>(
         keyOf(revision),
         { metadata: { annotations, ownerReferences: null } },
@@ -74,14 +74,14 @@ async function renew(writes: RevisionWrites, revision: Revision): Promise<'kept'
   const found = await kube.get(keyOf(revision));
   const { uid, resourceVersion } = found?.metadata ?? {};
   if (uid === undefined || resourceVersion === undefined) return 'gone';
-  await counted(writes, 'delete', () =>
+  await withWriteMetrics(writes, 'delete', () =>
     kube.delete(keyOf(revision), { uid, resourceVersion, propagationPolicy: 'Background' }),
   );
   return 'gone';
 }
 
 /** Reports the result of a request to the metrics. */
-async function counted<T>(
+async function withWriteMetrics<T>(
   { onWrite }: RevisionWrites,
   verb: 'create' | 'patch' | 'delete',
   request: () => Promise<T>,

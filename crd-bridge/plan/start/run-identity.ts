@@ -4,10 +4,10 @@ import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { RunIdentity, SnapshotRef } from '../../../workflows/plan/contract.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import type { Work } from './work.js';
+import type { RunWork } from './work.js';
 
 /** Builds the identity of a run that is about to start. The seal is added together with the input. */
-export function runIdentity(
+export function buildRunIdentity(
   { cluster, isAdmitted, settings }: Pick<DrDeps, 'cluster' | 'isAdmitted' | 'settings'>,
   {
     execution,
@@ -21,7 +21,7 @@ export function runIdentity(
     plan: DRPlan;
     identity: ExecutionIdentity;
     account: string | undefined;
-    work: Work;
+    work: RunWork;
     snapshot: SnapshotRef;
   },
 ): RunIdentity {

@@ -5,12 +5,12 @@ import type { RunIdentity } from '../../../workflows/plan/contract.js';
 
 const RELEASE = packageVersion();
 
-const sealed = ({ seal: _, ...memo }: RunMemo): Omit<RunMemo, 'seal'> => memo;
+const withoutSeal = ({ seal: _, ...memo }: RunMemo): Omit<RunMemo, 'seal'> => memo;
 
 /**
  * Builds the Temporal memo of a run. It lets a bridge recognize a run that another replica started but did not record.
  */
-export function memoOf(
+export function buildSealedMemo(
   { namespace, name, uid, snapshot }: RunIdentity,
   sealKey: string | undefined,
   sealer: Pick<Sealer, 'seal'>,
@@ -30,13 +30,13 @@ export function memoOf(
  * Returns the memo of a run that a bridge started, or undefined for any other workflow. A matching workflow ID alone
  * does not prove what the workflow runs.
  */
-export async function vouchedMemo(
+export async function readVerifiedMemo(
   found: RunDescription | undefined,
   uid: string,
   sealer: Pick<Sealer, 'verify'>,
 ): Promise<RunMemo | undefined> {
   const memo = found?.memo;
   if (memo?.uid !== uid) return undefined;
-  const checked = await sealer.verify('memo', sealed(memo), memo.seal);
+  const checked = await sealer.verify('memo', withoutSeal(memo), memo.seal);
   return checked.kind === 'sealed' ? memo : undefined;
 }

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import type { ActionInput, UndoStageInput, UndoStep } from '../../../api/plan/snapshot/run.js';
 import type { Sealer } from '../../../api/core/seal.js';
-import { viewsOfStep } from '../../../api/plan/undo/shared-views.js';
-import { recordInCluster } from '../../../api/plan/undo/trace.js';
+import { resolveStepViews } from '../../../api/plan/undo/shared-views.js';
+import { buildClusterUndoRecord } from '../../../api/plan/undo/trace.js';
 import type { RunIdentity, RunInput } from '../../../workflows/plan/contract.js';
 import { digestText } from '../../../workflows/plan/run-digest.js';
 import { sealedBody, sealedRun, sealedStep } from '../../../workflows/plan/sealed.js';
@@ -13,7 +13,7 @@ import { sealedBody, sealedRun, sealedStep } from '../../../workflows/plan/seale
  *
  * @param workflowId the run's workflow ID. The seal is not valid in any other workflow.
  */
-export function sealInput(input: RunInput, workflowId: string, sealer: Pick<Sealer, 'seal'>): RunInput {
+export function sealRunInput(input: RunInput, workflowId: string, sealer: Pick<Sealer, 'seal'>): RunInput {
   const { uid } = input.run;
   const sealed: RunInput = {
     ...input,
@@ -48,7 +48,7 @@ const SEAL_BYTES = 80;
  * Returns an upper bound in bytes for the seals of an input, so that an input that passes the size check still fits
  * once sealed.
  */
-export function sealBytes({ stages, undo }: Pick<RunInput, 'stages' | 'undo'>): number {
+export function estimateSealBytes({ stages, undo }: Pick<RunInput, 'stages' | 'undo'>): number {
   const actions = stages.flatMap((stage) => stage.workflows.flatMap((workflow) => workflow.actions));
   const steps = undo.flatMap((stage) => stage.steps);
   const bodies = [...actions, ...steps.map((step) => step.input)].filter(({ body }) => body !== undefined);
@@ -59,12 +59,12 @@ export function sealBytes({ stages, undo }: Pick<RunInput, 'stages' | 'undo'>): 
 
 function withBodySeal(
   action: ActionInput,
-  place: { uid: string; at: UndoStep['at']; direction: 'forward' | 'undo' },
+  position: { uid: string; at: UndoStep['at']; direction: 'forward' | 'undo' },
   sealer: Pick<Sealer, 'seal'>,
 ): ActionInput {
   const { body } = action;
   if (body === undefined) return action;
-  return { ...action, bodySeal: sealer.seal('body', sealedBody({ ...place, body })) };
+  return { ...action, bodySeal: sealer.seal('body', sealedBody({ ...position, body })) };
 }
 
 function sealStep(
@@ -74,7 +74,7 @@ function sealStep(
   sealer: Pick<Sealer, 'seal'>,
 ): UndoStep {
   const { at, forward } = step;
-  const outputs = viewsOfStep(stage, step);
+  const outputs = resolveStepViews(stage, step);
   const direction = step.hook === true ? 'forward' : 'undo';
   const seal = (part: Partial<Parameters<typeof sealedStep>[0]>): string =>
     sealer.seal('undo', sealedStep({ uid, at, direction, outputs, ...part }));
@@ -90,7 +90,7 @@ function sealStep(
           record.cluster,
           seal({
             at: { ...at, cluster: record.cluster },
-            forward: recordInCluster(forward, record),
+            forward: buildClusterUndoRecord(forward, record),
             clusterId: record.clusterID,
           }),
         ]),

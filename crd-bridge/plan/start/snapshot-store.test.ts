@@ -12,7 +12,7 @@ const snapshot = {
   operation: 'Execute' as const,
   runMode: 'Planned',
 };
-const refused = (code: number, reason: string) => new KubeError(reason, { code, reason });
+const apiError = (code: number, reason: string) => new KubeError(reason, { code, reason });
 
 interface Revision extends KubeObject {
   data?: unknown;
@@ -46,13 +46,13 @@ function server(options: { removedAfterRefusal?: boolean } = {}) {
         stored.delete(name);
         removed = true;
       }
-      return Promise.reject(refused(409, 'AlreadyExists'));
+      return Promise.reject(apiError(409, 'AlreadyExists'));
     },
     patch: ({ name }: { name: string }, patch: KubeObject, { kind }: { kind: string }) => {
       const found = stored.get(name);
-      if (found === undefined) return Promise.reject(refused(404, 'NotFound'));
+      if (found === undefined) return Promise.reject(apiError(404, 'NotFound'));
       if (kind !== 'merge' || found.metadata.labels?.spoiled === 'true')
-        return Promise.reject(refused(422, 'Invalid'));
+        return Promise.reject(apiError(422, 'Invalid'));
       const { ownerReferences, annotations } = patch.metadata;
       const metadata = { ...found.metadata, annotations: { ...found.metadata.annotations, ...annotations } };
       if (ownerReferences === null) delete metadata.ownerReferences;
@@ -64,7 +64,7 @@ function server(options: { removedAfterRefusal?: boolean } = {}) {
     ) => {
       const found = stored.get(name)?.metadata;
       if (found?.uid !== uid || found.resourceVersion !== resourceVersion)
-        return Promise.reject(refused(409, 'Conflict'));
+        return Promise.reject(apiError(409, 'Conflict'));
       stored.delete(name);
       deleted.push(name);
       return Promise.resolve(true);
@@ -126,11 +126,11 @@ it('removes the owner references of a snapshot from an earlier release, whatever
 it.each<[string, { metadata?: Partial<Revision['metadata']>; data?: unknown }]>([
   ['cannot be patched', { metadata: { labels: { spoiled: 'true' } } }],
   ['has different content', { data: { encoding: 'json', snapshot: {} } }],
-])('is recreated if the stored snapshot %s', async (_, spoilt) => {
+])('is recreated if the stored snapshot %s', async (_, corrupted) => {
   const { write, read, stored, put, deleted } = server();
   const ref = await write();
   const found = only(stored.values());
-  put({ ...found, ...spoilt, metadata: { ...found.metadata, ...spoilt.metadata } });
+  put({ ...found, ...corrupted, metadata: { ...found.metadata, ...corrupted.metadata } });
   await write();
   expect(deleted).toEqual([ref.name]);
   expect(await read(ref)).toEqual(snapshot);

@@ -7,7 +7,7 @@ import type { Snapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { SnapshotRef } from '../../../workflows/plan/contract.js';
 import type { OnWrite } from '../../core/status-writer.js';
-import { keepRevision, REVISION_TYPE } from './revisions.js';
+import { ensureRevision, REVISION_TYPE } from './revisions.js';
 import type { Revision } from './revisions.js';
 
 /** Stores the snapshots that runs execute as content-addressed ControllerRevisions. */
@@ -48,7 +48,7 @@ export function createSnapshotStore(
           const annotations = { [ANNOTATIONS.used]: now().toISOString() };
           await Promise.all(
             parts.map((data, index) =>
-              keepRevision(
+              ensureRevision(
                 { kube, onWrite },
                 {
                   ...REVISION_TYPE,

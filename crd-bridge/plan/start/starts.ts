@@ -1,4 +1,4 @@
-import { cancelAsked } from '../../../api/core/cancel.js';
+import { parseCancelAnnotation } from '../../../api/core/cancel.js';
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { errorsOf } from '../../../api/core/problem.js';
@@ -12,12 +12,12 @@ import type { RunMemo } from '../../../client/runs/runs.js';
 import type { StartDecision } from '../../core/kind.js';
 import { createPlanLock } from '../lock/plan-lock.js';
 import type { PlanLock } from '../lock/plan-lock.js';
-import { holds } from '../lock/plan-state.js';
+import { isPlanLockHeldBy } from '../lock/plan-state.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
-import { holdTarget } from '../status/finalizer.js';
+import { holdRevertTarget } from '../status/finalizer.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { accountOf } from './account.js';
-import { endUnstarted } from './end-unstarted.js';
+import { resolvePlanServiceAccount } from './account.js';
+import { endUnstartedExecution } from './end-unstarted.js';
 import {
   checkAbandoned,
   checkAuthorizedAs,
@@ -26,18 +26,18 @@ import {
   checkRequestedAt,
   checkRestored,
 } from './checks.js';
-import { hold, stamp } from './hold.js';
-import { identityOf } from './identity.js';
+import { holdExecution, claimExecution } from './hold.js';
+import { executionIdentityOf } from './identity.js';
 import { checkPlanPhase, planNotFound } from './plan-checks.js';
 import { prepareRun } from './prepared-run.js';
-import { Refused, refusalOf, throwIf } from './refused.js';
-import { resolveValues } from './resolve-values.js';
+import { StartRejectedError, problemsToRefusal, throwIfRejected } from './refused.js';
+import { resolveParameterValues } from './resolve-values.js';
 import type { ResolveContext } from './resolve-values.js';
-import { runIdentity } from './run-identity.js';
-import { vouchedMemo } from './run-memo.js';
+import { buildRunIdentity } from './run-identity.js';
+import { readVerifiedMemo } from './run-memo.js';
 import { awaitAdmission, awaitTemporal, createPlanWait } from './waits.js';
 import type { PlanWait } from './waits.js';
-import { areWorkflowsOutdated, checkInputSize, findWork, workOf } from './work.js';
+import { areWorkflowsOutdated, checkRunInputSize, findWorkSource, compileWork } from './work.js';
 
 /** Takes a new execution from its creation to the start of its run. */
 export interface ExecutionStarts {
@@ -59,97 +59,113 @@ interface Candidate {
 }
 
 /** A candidate with everything that is resolved before the lock is acquired. */
-interface Ready extends Candidate {
+interface ResolvedCandidate extends Candidate {
   snapshot: Snapshot;
   target: DRPlanExecution | undefined;
   account: string | undefined;
 }
 
-interface Steps {
+interface StartContext {
   deps: DrDeps;
   plans: PlanLock;
   planWait: PlanWait;
 }
 
 /** Prepares starts in this order: checks, plan, validation, metadata, lock, snapshot (S5.2). */
-export function createStarts(deps: DrDeps): ExecutionStarts {
-  const steps: Steps = { deps, plans: createPlanLock(deps), planWait: createPlanWait(deps) };
+export function createExecutionStarts(deps: DrDeps): ExecutionStarts {
+  const context: StartContext = { deps, plans: createPlanLock(deps), planWait: createPlanWait(deps) };
   const end = (execution: DRPlanExecution, phase: 'Failed' | 'Cancelled', refusal: Refusal): Promise<void> =>
-    endUnstarted(deps, steps.plans, execution, { phase, refusal });
+    endUnstartedExecution(deps, context.plans, execution, { phase, refusal });
   return {
     async prepare(execution) {
       const uid = execution.metadata.uid ?? '';
       try {
-        const decision = await decide(steps, execution);
-        if (decision.kind !== 'wait') steps.planWait.forget(uid);
+        const decision = await decideStart(context, execution);
+        if (decision.kind !== 'wait') context.planWait.forget(uid);
         return decision;
       } catch (error) {
-        if (!(error instanceof Refused)) throw error;
-        steps.planWait.forget(uid);
+        if (!(error instanceof StartRejectedError)) throw error;
+        context.planWait.forget(uid);
         await end(execution, 'Failed', error.refusal);
         return { kind: 'refused' };
       }
     },
     refuse: end,
     async hold(execution, reason, message) {
-      await hold(deps, execution, { reason, message });
+      await holdExecution(deps, execution, { reason, message });
     },
   };
 }
 
-async function decide(steps: Steps, execution: CachedExecution): Promise<StartDecision> {
-  const { deps } = steps;
-  throwIf(checkAbandoned(execution));
-  throwIf(checkRestored(execution));
+async function decideStart(context: StartContext, execution: CachedExecution): Promise<StartDecision> {
+  const { deps } = context;
+  throwIfRejected(checkAbandoned(execution));
+  throwIfRejected(checkRestored(execution));
   const problems = errorsOf(validateExecutionSpec(execution));
-  if (problems.length > 0) throw new Refused(refusalOf(problems));
-  const identity = identityOf(execution);
-  const candidate = { execution, identity, plan: await planOf(deps, execution) };
+  if (problems.length > 0) throw new StartRejectedError(problemsToRefusal(problems));
+  const identity = executionIdentityOf(execution);
+  const candidate = { execution, identity, plan: await requirePlan(deps, execution) };
   // If the execution holds the lock, an earlier attempt got at least this far and may have started the run.
-  const isHolder = holds(candidate.plan.status?.currentExecution, identity);
-  const begun = isHolder ? await findRun(deps, identity) : undefined;
-  if (begun !== undefined) return resume(steps, candidate, begun);
+  const isHolder = isPlanLockHeldBy(candidate.plan.status?.currentExecution, identity);
+  const existingMemo = isHolder ? await findStartedRunMemo(deps, identity) : undefined;
+  if (existingMemo !== undefined) return resumeStart(context, candidate, existingMemo);
   const wait = isHolder ? await awaitTemporal(deps, execution, candidate.plan) : undefined;
-  return wait ?? startAnew(steps, candidate);
+  return wait ?? startNewRun(context, candidate);
 }
 
 /**
  * Prepares a run that has not been started: all checks apply, values are looked up, and the newest key seals the input.
  */
-async function startAnew(steps: Steps, candidate: Candidate): Promise<StartDecision> {
-  const { deps, plans, planWait } = steps;
+async function startNewRun(context: StartContext, candidate: Candidate): Promise<StartDecision> {
+  const { deps, plans, planWait } = context;
   const { execution, plan, identity } = candidate;
-  throwIf(checkNameReused(execution, plan.status));
-  throwIf(checkRequestedAt(execution, serverNow(deps), deps.settings.gitOps));
-  throwIf(checkDeadline(execution, serverNow(deps)));
-  const wait = (await awaitAdmission(deps, execution)) ?? (await planWait.look(execution, plan));
+  throwIfRejected(checkNameReused(execution, plan.status));
+  throwIfRejected(checkRequestedAt(execution, serverNow(deps), deps.settings.gitOps));
+  throwIfRejected(checkDeadline(execution, serverNow(deps)));
+  const wait = (await awaitAdmission(deps, execution)) ?? (await planWait.check(execution, plan));
   if (wait !== undefined) return wait;
-  throwIf(checkPlanPhase(execution, plan, identity));
-  const { snapshot: found, target } = await findWork(deps, execution, plan, undefined);
+  throwIfRejected(checkPlanPhase(execution, plan, identity));
+  const { snapshot: found, target } = await findWorkSource(deps, execution, plan, undefined);
   const account = accountFor(deps, plan, { snapshot: found, target });
   const { namespace = identity.namespace } = plan.metadata;
-  throwIf(checkAuthorizedAs(execution, accountUser(namespace, account)));
-  const snapshot = await resolveValues(found, lookingAs(deps, { execution, plan, account }));
-  const taken = await take(steps, { ...candidate, snapshot, target, account }, target === undefined);
-  if (taken.kind !== 'start') return taken;
-  throwIf(checkDeadline(execution, serverNow(deps)));
+  throwIfRejected(checkAuthorizedAs(execution, accountUser(namespace, account)));
+  const snapshot = await resolveParameterValues(
+    found,
+    buildResolveContext(deps, { execution, plan, account }),
+  );
+  const prepared = await lockAndPrepare(
+    context,
+    { ...candidate, snapshot, target, account },
+    target === undefined,
+  );
+  if (prepared.kind !== 'start') return prepared;
+  throwIfRejected(checkDeadline(execution, serverNow(deps)));
   const latest = deps.caches.executions.get(execution.metadata.namespace, identity.name);
-  if (isUnwanted(execution, latest)) {
+  if (wasWithdrawn(execution, latest)) {
     await plans.giveBack(execution, identity);
     return { kind: 'wait', ms: 0 };
   }
-  return taken;
+  return prepared;
 }
 
 /**
  * Resumes the start of a run that already exists. It uses the run's original snapshot, regardless of the current plan
  * and checks.
  */
-async function resume(steps: Steps, candidate: Candidate, begun: RunMemo): Promise<StartDecision> {
-  const { deps } = steps;
-  const { snapshot, target } = await findWork(deps, candidate.execution, candidate.plan, begun.snapshot);
+async function resumeStart(
+  context: StartContext,
+  candidate: Candidate,
+  existingMemo: RunMemo,
+): Promise<StartDecision> {
+  const { deps } = context;
+  const { snapshot, target } = await findWorkSource(
+    deps,
+    candidate.execution,
+    candidate.plan,
+    existingMemo.snapshot,
+  );
   const account = accountFor(deps, candidate.plan, { snapshot, target });
-  return take(steps, { ...candidate, snapshot, target, account }, false, begun);
+  return lockAndPrepare(context, { ...candidate, snapshot, target, account }, false, existingMemo);
 }
 
 /**
@@ -158,28 +174,28 @@ async function resume(steps: Steps, candidate: Candidate, begun: RunMemo): Promi
  *
  * @param mayBeOutdated whether the workflows may have changed since the snapshot was taken
  */
-async function take(
-  { deps, plans }: Steps,
-  { execution, plan, identity, snapshot, target, account }: Ready,
+async function lockAndPrepare(
+  { deps, plans }: StartContext,
+  { execution, plan, identity, snapshot, target, account }: ResolvedCandidate,
   mayBeOutdated: boolean,
-  begun?: RunMemo,
+  existingMemo?: RunMemo,
 ): Promise<StartDecision> {
   const located = deps.snapshots.locate(snapshot);
-  if (!located.ok) throw new Refused(located.refusal);
-  const work = workOf(snapshot, target);
-  throwIf(checkInputSize(work));
+  if (!located.ok) throw new StartRejectedError(located.refusal);
+  const work = compileWork(snapshot, target);
+  throwIfRejected(checkRunInputSize(work));
   const [stamped, outdated] = await Promise.all([
-    stamp(deps, execution),
+    claimExecution(deps, execution),
     mayBeOutdated ? areWorkflowsOutdated(deps, snapshot) : false,
   ]);
   if (stamped === undefined) return { kind: 'refused' };
   if (outdated) return { kind: 'wait', ms: 0 };
-  if (target !== undefined) throwIf(await holdTarget(deps, execution, target));
+  if (target !== undefined) throwIfRejected(await holdRevertTarget(deps, execution, target));
   const holder = work.target === undefined ? identity : { ...identity, target: work.target };
   const [locked] = await Promise.all([plans.take(execution, plan, holder), located.write()]);
   // The plan was edited between the snapshot and the lock. Retry with the edited plan.
   if (!locked) return { kind: 'wait', ms: 0 };
-  const run = runIdentity(deps, { execution, plan, identity, account, work, snapshot: located.ref });
+  const run = buildRunIdentity(deps, { execution, plan, identity, account, work, snapshot: located.ref });
   return {
     kind: 'start',
     prepared: prepareRun(deps, {
@@ -187,8 +203,8 @@ async function take(
       run,
       work,
       isLookedUp: snapshot.resolved !== undefined,
-      refuse: (refusal) => endUnstarted(deps, plans, execution, { phase: 'Failed', refusal }),
-      sealKey: begun === undefined ? deps.sealer.keyId() : begun.sealKey,
+      refuse: (refusal) => endUnstartedExecution(deps, plans, execution, { phase: 'Failed', refusal }),
+      sealKey: existingMemo === undefined ? deps.sealer.keyId() : existingMemo.sealKey,
     }),
   };
 }
@@ -202,25 +218,25 @@ const accountFor = (
   plan: DRPlan,
   { snapshot, target }: { snapshot: Snapshot; target: DRPlanExecution | undefined },
 ): string | undefined =>
-  accountOf(
+  resolvePlanServiceAccount(
     { name: plan.metadata.name, spec: plan.spec },
     settings,
     target === undefined ? undefined : snapshot.plan.spec,
   );
 
 /** Whether an execution was ended, canceled or deleted while its start was being prepared. */
-const isUnwanted = (before: CachedExecution, latest: CachedExecution | undefined): boolean =>
+const wasWithdrawn = (before: CachedExecution, latest: CachedExecution | undefined): boolean =>
   latest?.metadata.uid !== before.metadata.uid ||
   latest?.metadata.deletionTimestamp !== undefined ||
   isTerminalExecution(latest?.status?.phase) ||
   // An execution that was already canceled only gets this far if its run exists.
-  (cancelAsked(latest?.metadata.annotations) !== undefined &&
-    cancelAsked(before.metadata.annotations) === undefined);
+  (parseCancelAnnotation(latest?.metadata.annotations) !== undefined &&
+    parseCancelAnnotation(before.metadata.annotations) === undefined);
 
 /** Values are looked up as the run's identity, so that a user who may run the plan gains no extra read access. */
-function lookingAs(
+function buildResolveContext(
   { kube }: Pick<DrDeps, 'kube'>,
-  { execution, plan, account }: Pick<Ready, 'execution' | 'plan' | 'account'>,
+  { execution, plan, account }: Pick<ResolvedCandidate, 'execution' | 'plan' | 'account'>,
 ): ResolveContext {
   const { namespace = 'default', name } = execution.metadata;
   const user = `system:serviceaccount:${plan.metadata.namespace ?? namespace}:${account ?? ''}`;
@@ -237,7 +253,7 @@ function lookingAs(
  *
  * @throws {@link Refused} if the plan does not exist
  */
-async function planOf(
+async function requirePlan(
   { kube, caches }: Pick<DrDeps, 'caches' | 'kube'>,
   execution: CachedExecution,
 ): Promise<DRPlan> {
@@ -254,14 +270,14 @@ async function planOf(
   });
   if (live !== undefined) caches.plans.learn(live);
   if (live === undefined || live.metadata.deletionTimestamp !== undefined) {
-    throw new Refused(planNotFound(namespace, name));
+    throw new StartRejectedError(planNotFound(namespace, name));
   }
   return live;
 }
 
-async function findRun(
+async function findStartedRunMemo(
   { cluster, runs, sealer }: Pick<DrDeps, 'cluster' | 'runs' | 'sealer'>,
   identity: ExecutionIdentity,
 ): Promise<RunMemo | undefined> {
-  return vouchedMemo(await runs.describe(runWorkflowId({ cluster, ...identity })), identity.uid, sealer);
+  return readVerifiedMemo(await runs.describe(runWorkflowId({ cluster, ...identity })), identity.uid, sealer);
 }

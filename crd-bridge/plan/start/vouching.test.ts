@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { RunIdentity, RunInput } from '../../../workflows/plan/contract.js';
-import { createReplica } from '../testing/replicas.js';
-import { createWorld, NAMESPACE, populate } from '../testing/world.js';
-import { sealBytes, sealInput } from './seal-input.js';
-import { createBridgeVouching } from './vouching.js';
+import { createInMemoryReplica } from '../testing/replicas.js';
+import { createPlanTestWorld, NAMESPACE, seedPlanAndExecution } from '../testing/world.js';
+import { estimateSealBytes, sealRunInput } from './seal-input.js';
+import { createCallerVerifier } from './vouching.js';
 
 const RUN: RunIdentity = {
   cluster: 'c0ffee00',
@@ -19,16 +19,16 @@ const RUN: RunIdentity = {
 const ID = runWorkflowId(RUN);
 
 /** The verifier of a bridge that has a run from a release without seals, as called by the workflow `caller`. */
-function asked(
+function verifierFor(
   caller: { workflowId: string; runId: string } | undefined,
   more: { acceptUnsealedUntil?: Date; parent?: { workflowId: string; runId: string } } = {},
 ) {
-  const world = createWorld();
-  populate(world);
+  const world = createPlanTestWorld();
+  seedPlanAndExecution(world);
   const temporal = { workflowId: ID, runId: 'recorded' };
   world.put({ ...world.execution(), status: { phase: 'Running', temporal } });
-  const { deps } = createReplica(world);
-  return createBridgeVouching({
+  const { deps } = createInMemoryReplica(world);
+  return createCallerVerifier({
     ...deps,
     ...more,
     runs: {
@@ -46,10 +46,10 @@ function asked(
 
 describe('an unsealed run', () => {
   it('is recognized by the run id in its status', async () => {
-    const known = asked({ workflowId: ID, runId: 'recorded' });
+    const known = verifierFor({ workflowId: ID, runId: 'recorded' });
     await expect(known.run(RUN)).resolves.toBeUndefined();
     const parent = { workflowId: ID, runId: 'recorded' };
-    const stage = asked({ workflowId: `${ID}/s0`, runId: 'stage' }, { parent });
+    const stage = verifierFor({ workflowId: `${ID}/s0`, runId: 'stage' }, { parent });
     await expect(stage.run(RUN, 0)).resolves.toBeUndefined();
   });
 
@@ -65,30 +65,30 @@ describe('an unsealed run', () => {
     ['that has no calling workflow', undefined, undefined],
   ])('%s is rejected with a retryable error', async (_, caller, parent) => {
     const acceptUnsealedUntil = new Date('2999-01-01');
-    const vouching = asked(caller, { acceptUnsealedUntil, ...(parent !== undefined && { parent }) });
-    await expect(vouching.run(RUN)).rejects.toMatchObject({ type: 'NotSealed', nonRetryable: false });
+    const verifier = verifierFor(caller, { acceptUnsealedUntil, ...(parent !== undefined && { parent }) });
+    await expect(verifier.run(RUN)).rejects.toMatchObject({ type: 'NotSealed', nonRetryable: false });
   });
 
   it('may end without its execution only until the configured deadline', async () => {
     const gone = { ...RUN, uid: 'gone' };
     const caller = { workflowId: 'any', runId: 'any' };
-    await expect(asked(caller).run(gone)).rejects.toMatchObject({ type: 'NotSealed' });
-    const past = asked(caller, { acceptUnsealedUntil: new Date(Date.now() - 1) });
+    await expect(verifierFor(caller).run(gone)).rejects.toMatchObject({ type: 'NotSealed' });
+    const past = verifierFor(caller, { acceptUnsealedUntil: new Date(Date.now() - 1) });
     await expect(past.run(gone)).rejects.toMatchObject({ type: 'NotSealed' });
-    const soon = asked(caller, { acceptUnsealedUntil: new Date(Date.now() + 60_000) });
+    const soon = verifierFor(caller, { acceptUnsealedUntil: new Date(Date.now() + 60_000) });
     await expect(soon.run(gone)).resolves.toBeUndefined();
   });
 });
 
 describe('the list of actions that a stage started', () => {
   it('is available only to its run and to its settlement workflow', () => {
-    const tells = (asking: string | undefined, stage = `${ID}/s0`) =>
-      asked(asking === undefined ? undefined : { workflowId: asking, runId: 'r' }).ownsStage(stage);
-    expect(tells(ID)).toBe(true);
-    expect(tells(`${ID}/s0/settle`)).toBe(true);
-    expect(tells(`${ID}/s1/settle`)).toBe(false);
-    expect(tells('another')).toBe(false);
-    expect(tells(undefined)).toBe(false);
+    const ownsStage = (callerId: string | undefined, stage = `${ID}/s0`) =>
+      verifierFor(callerId === undefined ? undefined : { workflowId: callerId, runId: 'r' }).ownsStage(stage);
+    expect(ownsStage(ID)).toBe(true);
+    expect(ownsStage(`${ID}/s0/settle`)).toBe(true);
+    expect(ownsStage(`${ID}/s1/settle`)).toBe(false);
+    expect(ownsStage('another')).toBe(false);
+    expect(ownsStage(undefined)).toBe(false);
   });
 });
 
@@ -133,7 +133,7 @@ describe('the input of a run', () => {
     bounds: { undoStepMs: 1, settleMs: 1, pauseReminderMs: 1 },
     searchAttributes: false,
   };
-  const sealed = sealInput(input, ID, createReplica(createWorld()).deps.sealer);
+  const sealed = sealRunInput(input, ID, createInMemoryReplica(createPlanTestWorld()).deps.sealer);
 
   it('includes the workflow id, the rollback flag and the input digest in the sealed identity', () => {
     expect(sealed.run).toMatchObject({ ...RUN, workflowId: ID, rollsBack: true });
@@ -146,6 +146,6 @@ describe('the input of a run', () => {
     const sizeOf = ({ stages, undo }: RunInput): number => JSON.stringify({ stages, undo }).length;
     const grown = sizeOf(sealed) - sizeOf(input);
     expect(grown).toBeGreaterThan(0);
-    expect(grown).toBeLessThanOrEqual(sealBytes(input));
+    expect(grown).toBeLessThanOrEqual(estimateSealBytes(input));
   });
 });

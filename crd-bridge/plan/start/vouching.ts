@@ -6,15 +6,21 @@ import type { RunRef } from '../../../client/runs/origin.js';
 import { SETTLEMENT_SUFFIX, settlementWorkflowId } from '../../../workflows/plan/contract.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
-import { checkAction, checkRun, checkTask, explain, inItsMode } from '../../../workflows/plan/sealed.js';
-import type { SealRefusal, Vouched } from '../../../workflows/plan/sealed.js';
+import {
+  verifyTaskMatchesAction,
+  verifyRunSeal,
+  verifyTaskSeals,
+  describeSealFailure,
+  withEffectiveMode,
+} from '../../../workflows/plan/sealed.js';
+import type { SealRefusal, TaskVerification } from '../../../workflows/plan/sealed.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
 /** Returns the calling workflow as reported by Temporal, or undefined if there is none. */
 export type Caller = () => RunRef | undefined;
 
 /** Verifies the workflow that calls an activity. Its methods must be called inside an activity. */
-export interface BridgeVouching {
+export interface CallerVerifier {
   /**
    * Verifies that the caller is the stage with this index or, without an index, the run itself.
    *
@@ -34,7 +40,7 @@ export interface BridgeVouching {
   ownsStage(workflowId: string): boolean;
 }
 
-export interface VouchingDeps extends Pick<DrDeps, 'kube' | 'caches' | 'runs' | 'sealer'> {
+export interface CallerVerifierDeps extends Pick<DrDeps, 'kube' | 'caches' | 'runs' | 'sealer'> {
   caller: Caller;
   /** Reports in an execution's status why updates from its run are currently rejected. */
   show: (execution: CachedExecution, refusal: SealRefusal) => Promise<void>;
@@ -48,22 +54,22 @@ export interface VouchingDeps extends Pick<DrDeps, 'kube' | 'caches' | 'runs' | 
  * Creates a verifier that checks seals. A run started by a release without seals is recognized by its run ID, which
  * only the bridge writes to the execution's status.
  */
-export function createBridgeVouching(deps: VouchingDeps): BridgeVouching {
+export function createCallerVerifier(deps: CallerVerifierDeps): CallerVerifier {
   const { caller, sealer, runs, acceptUnsealedUntil } = deps;
-  const from = (): string | undefined => caller()?.workflowId;
+  const callerWorkflowId = (): string | undefined => caller()?.workflowId;
 
   async function isRecorded({ namespace, name, uid }: RunIdentity): Promise<boolean> {
-    const asking = caller();
-    if (asking === undefined) return false;
-    const found = await executionOf({ namespace, name, uid });
+    const calling = caller();
+    if (calling === undefined) return false;
+    const found = await findExecution({ namespace, name, uid });
     if (found === undefined)
       return acceptUnsealedUntil !== undefined && Date.now() < acceptUnsealedUntil.getTime();
     const { workflowId, runId } = found.status?.temporal ?? {};
-    const own = asking.workflowId === workflowId ? asking : await parentOf(asking);
+    const own = calling.workflowId === workflowId ? calling : await parentOf(calling);
     return own !== undefined && own.workflowId === workflowId && own.runId === runId;
   }
 
-  async function executionOf({
+  async function findExecution({
     namespace,
     name,
     uid,
@@ -83,66 +89,74 @@ export function createBridgeVouching(deps: VouchingDeps): BridgeVouching {
    * seal and start a workflow under an unused ID, so the caller must be the run recorded in status or one of its
    * children. Verifying the run itself needs no call, and verifying a stage needs one.
    */
-  async function strangerIn(run: RunIdentity): Promise<SealRefusal | undefined> {
-    const asking = caller();
+  async function checkCallerBelongsToRun(run: RunIdentity): Promise<SealRefusal | undefined> {
+    const calling = caller();
     const workflowId = run.workflowId ?? '';
-    const own = asking?.workflowId === workflowId ? asking : asking && (await parentOf(asking));
-    const recorded = (await executionOf(run))?.status?.temporal;
+    const own = calling?.workflowId === workflowId ? calling : calling && (await parentOf(calling));
+    const recorded = (await findExecution(run))?.status?.temporal;
     const isOwn =
       own !== undefined &&
       own.workflowId === workflowId &&
       // The run is not recorded yet, has ended or was deleted. At most the plan lock still depends on it.
       (recorded?.runId === undefined ||
-        (await runs.origins.areOneChain(own, { workflowId, runId: recorded.runId })));
-    return isOwn ? undefined : explain({ kind: 'refused', what: strangerOf(asking) }, run);
+        (await runs.origins.areSameChain(own, { workflowId, runId: recorded.runId })));
+    return isOwn
+      ? undefined
+      : describeSealFailure({ kind: 'refused', what: describeForeignCaller(calling) }, run);
   }
 
-  async function look(vouched: Vouched, run: RunIdentity): Promise<SealRefusal | undefined> {
-    if (vouched.kind === 'unsealed' && (await isRecorded(run))) return undefined;
-    return vouched.kind === 'vouched' ? strangerIn(run) : explain(vouched, run);
+  async function evaluateSealCheck(
+    sealCheck: TaskVerification,
+    run: RunIdentity,
+  ): Promise<SealRefusal | undefined> {
+    if (sealCheck.kind === 'unsealed' && (await isRecorded(run))) return undefined;
+    return sealCheck.kind === 'vouched' ? checkCallerBelongsToRun(run) : describeSealFailure(sealCheck, run);
   }
 
   /**
    * A run whose key is missing cannot report that itself. Nothing is reported for a caller that only claims to be the
    * run.
    */
-  async function tell({ namespace, name, uid }: RunIdentity, refusal: SealRefusal): Promise<void> {
+  async function reportRefusal({ namespace, name, uid }: RunIdentity, refusal: SealRefusal): Promise<void> {
     const execution = deps.caches.executions.get(namespace, name);
     const runId = execution?.status?.temporal?.workflowId ?? '';
-    const own = from() ?? '';
+    const own = callerWorkflowId() ?? '';
     if (execution?.metadata.uid !== uid || runId === '') return;
     if (own === runId || own.startsWith(`${runId}/`)) await deps.show(execution, refusal);
   }
 
   return {
     async run(run, stage) {
-      const vouched = await checkRun(run, { caller: from(), stage }, sealer.verify);
-      const refusal = await look(vouched, run);
+      const sealCheck = await verifyRunSeal(run, { caller: callerWorkflowId(), stage }, sealer.verify);
+      const refusal = await evaluateSealCheck(sealCheck, run);
       if (refusal === undefined) return;
-      if (vouched.kind === 'unknownKey') await tell(run, refusal);
-      throw failureOf(refusal);
+      if (sealCheck.kind === 'unknownKey') await reportRefusal(run, refusal);
+      throw toApplicationFailure(refusal);
     },
     async task(task, { stop = false } = {}) {
-      const vouched = await checkTask(task, from(), sealer.verify);
+      const sealCheck = await verifyTaskSeals(task, callerWorkflowId(), sealer.verify);
       // A settlement has no parent workflow, and only stops work that already exists.
-      const isSettling = stop && from()?.endsWith(SETTLEMENT_SUFFIX) === true && vouched.kind === 'vouched';
-      const refusal = isSettling ? undefined : await look(vouched, task.run);
-      if (refusal === undefined) return { task: inItsMode(task, from()) };
-      if (!refusal.final) throw failureOf(refusal);
+      const isSettling =
+        stop && callerWorkflowId()?.endsWith(SETTLEMENT_SUFFIX) === true && sealCheck.kind === 'vouched';
+      const refusal = isSettling ? undefined : await evaluateSealCheck(sealCheck, task.run);
+      if (refusal === undefined) return { task: withEffectiveMode(task, callerWorkflowId()) };
+      if (!refusal.final) throw toApplicationFailure(refusal);
       return refusal;
     },
     action: (task, body) =>
-      task.run.seal === undefined ? undefined : explain(checkAction(task, body), task.run),
+      task.run.seal === undefined
+        ? undefined
+        : describeSealFailure(verifyTaskMatchesAction(task, body), task.run),
     ownsStage: (workflowId) => {
-      const asking = from();
-      if (asking === undefined) return false;
-      return workflowId.startsWith(`${asking}/`) || asking === settlementWorkflowId(workflowId);
+      const calling = callerWorkflowId();
+      if (calling === undefined) return false;
+      return workflowId.startsWith(`${calling}/`) || calling === settlementWorkflowId(workflowId);
     },
   };
 }
 
-const strangerOf = (asking: RunRef | undefined): string =>
-  `workflow "${asking?.workflowId ?? ''}", which it has not started`;
+const describeForeignCaller = (calling: RunRef | undefined): string =>
+  `workflow "${calling?.workflowId ?? ''}", which it has not started`;
 
-const failureOf = ({ reason, message, final }: SealRefusal): ApplicationFailure =>
+const toApplicationFailure = ({ reason, message, final }: SealRefusal): ApplicationFailure =>
   ApplicationFailure.create({ type: reason, message, nonRetryable: final });

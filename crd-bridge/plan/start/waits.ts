@@ -2,20 +2,20 @@
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import type { StartDecision } from '../../core/kind.js';
-import { isElsewhere } from '../../core/temporal-identity.js';
-import { rowOf } from '../lock/history.js';
+import { isInOtherTemporal } from '../../core/temporal-identity.js';
+import { findHistoryEntry } from '../lock/history.js';
 import { waitingStatus } from '../status/projection.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { executionStamps } from './admission-stamp.js';
-import { holdFor } from './hold.js';
+import { holdExecutionAndRequeue } from './hold.js';
 import { refOf } from '../../core/object-ref.js';
-import { nameOfTemporal } from './identity.js';
-import { refuse, Refused } from './refused.js';
+import { formatTemporalIdentity } from './identity.js';
+import { rejectStart, StartRejectedError } from './refused.js';
 
 /** Interval between checks of whether the bridge is connected to the right Temporal again. */
-const TEMPORAL_LOOK_MS = 15_000;
+const TEMPORAL_POLL_MS = 15_000;
 /** Interval between checks of whether admission is ready. */
-const ADMISSION_LOOK_MS = 1_000;
+const ADMISSION_POLL_MS = 1_000;
 
 /**
  * Waits if the lock was acquired while the bridge was connected to another Temporal. The run may have started there, so
@@ -26,10 +26,10 @@ export async function awaitTemporal(
   execution: CachedExecution,
   plan: DRPlan,
 ): Promise<StartDecision | undefined> {
-  const locked = rowOf(plan.status?.executionHistory, execution.metadata.uid ?? '')?.temporal;
-  const connected = await deps.runs.where();
-  if (!isElsewhere(locked, connected)) return undefined;
-  const message = `the run may have been started in ${nameOfTemporal(locked)}, but the bridge is connected to ${nameOfTemporal(connected)}; connect the bridge to the recorded Temporal, or delete this execution and create a new one`;
+  const locked = findHistoryEntry(plan.status?.executionHistory, execution.metadata.uid ?? '')?.temporal;
+  const connected = await deps.runs.readIdentity();
+  if (!isInOtherTemporal(locked, connected)) return undefined;
+  const message = `the run may have been started in ${formatTemporalIdentity(locked)}, but the bridge is connected to ${formatTemporalIdentity(connected)}; connect the bridge to the recorded Temporal, or delete this execution and create a new one`;
   await deps.writer.status(deps.caches.executions, refOf(execution), ({ status, metadata }) =>
     waitingStatus(
       status,
@@ -37,7 +37,7 @@ export async function awaitTemporal(
       new Date().toISOString(),
     ),
   );
-  return { kind: 'wait', ms: TEMPORAL_LOOK_MS };
+  return { kind: 'wait', ms: TEMPORAL_POLL_MS };
 }
 
 /**
@@ -49,28 +49,28 @@ export async function awaitAdmission(
   execution: CachedExecution,
 ): Promise<StartDecision | undefined> {
   const { namespace = '', annotations } = execution.metadata;
-  const isAsked = deps.settings.answers.verified && deps.isAdmitted(namespace);
-  const missing = isAsked ? deps.admissionMissing() : undefined;
+  const isAdmissionRequired = deps.settings.answers.verified && deps.isAdmitted(namespace);
+  const missing = isAdmissionRequired ? deps.admissionMissing() : undefined;
   if (missing !== undefined) {
-    return holdFor(deps, ADMISSION_LOOK_MS, execution, {
+    return holdExecutionAndRequeue(deps, ADMISSION_POLL_MS, execution, {
       reason: 'AdmissionNotReady',
       message: `no execution starts until admission is ready: ${missing}`,
     });
   }
-  if (!isAsked && annotations?.[ANNOTATIONS.admission] === undefined) return undefined;
-  const found = await executionStamps(deps.sealer).judge(execution);
+  if (!isAdmissionRequired && annotations?.[ANNOTATIONS.admission] === undefined) return undefined;
+  const found = await executionStamps(deps.sealer).verify(execution);
   switch (found.kind) {
     case 'admitted':
       return undefined;
     case 'unknownKey':
-      return holdFor(deps, ADMISSION_LOOK_MS, execution, {
+      return holdExecutionAndRequeue(deps, ADMISSION_POLL_MS, execution, {
         reason: 'NotSealed',
         message: `its admission stamp was sealed with key "${found.keyId}", which is not in the keyring; check Secret drover-seal`,
       });
     case 'copy':
-      throw new Refused(found.refusal);
+      throw new StartRejectedError(found.refusal);
     case 'refused':
-      if (isAsked) throw new Refused(found.refusal);
+      if (isAdmissionRequired) throw new StartRejectedError(found.refusal);
       return undefined;
   }
 }
@@ -78,7 +78,7 @@ export async function awaitAdmission(
 /** Waits until a plan has been reconciled. */
 export interface PlanWait {
   /** @returns undefined once the plan's current generation has been reconciled */
-  look(execution: CachedExecution, plan: DRPlan): Promise<StartDecision | undefined>;
+  check(execution: CachedExecution, plan: DRPlan): Promise<StartDecision | undefined>;
   /** Stops tracking an execution. */
   forget(uid: string): void;
 }
@@ -88,7 +88,7 @@ export function createPlanWait(deps: DrDeps): PlanWait {
   const waitingSince = new Map<string, number>();
   const { planWaitMs } = deps.settings;
   return {
-    async look(execution, plan) {
+    async check(execution, plan) {
       const { phase, observedGeneration } = plan.status ?? {};
       const isObserved =
         phase !== undefined && phase !== '' && observedGeneration === plan.metadata.generation;
@@ -96,18 +96,18 @@ export function createPlanWait(deps: DrDeps): PlanWait {
       const uid = execution.metadata.uid ?? '';
       const since = waitingSince.get(uid) ?? Date.now();
       waitingSince.set(uid, since);
-      const left = since + planWaitMs - Date.now();
+      const remainingMs = since + planWaitMs - Date.now();
       const message = `waiting for plan "${plan.metadata.name}" (generation ${plan.metadata.generation}) to be validated`;
-      if (left <= 0) {
-        return refuse(
+      if (remainingMs <= 0) {
+        return rejectStart(
           'PlanNotObserved',
           `gave up ${message} after ${planWaitMs / 1000}s; see the plan's status and the bridge's log`,
         );
       }
       // Most waits are very short and not worth two status writes.
       const visibleAfterMs = 1000;
-      if (left > planWaitMs - visibleAfterMs) return { kind: 'wait', ms: visibleAfterMs };
-      return holdFor(deps, left, execution, { reason: 'PlanNotObserved', message });
+      if (remainingMs > planWaitMs - visibleAfterMs) return { kind: 'wait', ms: visibleAfterMs };
+      return holdExecutionAndRequeue(deps, remainingMs, execution, { reason: 'PlanNotObserved', message });
     },
     forget: (uid) => {
       waitingSince.delete(uid);

@@ -4,7 +4,7 @@ import { workflowKey } from '../../../api/plan/snapshot/snapshot.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { ActionStatus, DRPlanExecution } from '../../../api/plan/types.js';
 import { fitStatus, smallestStatus } from '../status/size-guard.js';
-import { checkInputSize, workOf } from './work.js';
+import { checkRunInputSize, compileWork } from './work.js';
 
 /** A plan that applies `actions` objects in each of its stages. */
 function snapshotOf(stages: number, actions: number, spec: Partial<Snapshot['plan']['spec']> = {}): Snapshot {
@@ -93,7 +93,7 @@ const ran = (stages: number, actions: number): DRPlanExecution => ({
   },
 });
 const size = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
-const stepOf = (work: ReturnType<typeof workOf>, stage: number) =>
+const stepOf = (work: ReturnType<typeof compileWork>, stage: number) =>
   work.input.undo.find(({ index }) => index === stage)?.steps.at(-1);
 
 describe.each([
@@ -104,8 +104,8 @@ describe.each([
   const target = ran(stages, actions);
 
   it('has an input within the Temporal size limit, and lists all stages in status', () => {
-    const work = workOf(snapshot, target);
-    expect(checkInputSize(work)).toBeUndefined();
+    const work = compileWork(snapshot, target);
+    expect(checkRunInputSize(work)).toBeUndefined();
     expect(size(work.input)).toBeLessThan(2 * 1024 * 1024 - 64 * 1024);
     expect(work.input.undo.flatMap(({ steps }) => steps)).toHaveLength(2000);
     expect(work.statuses.every(({ workflowExecutions }) => workflowExecutions?.length === 1)).toBe(true);
@@ -115,12 +115,12 @@ describe.each([
   it('builds the same input from a reduced status', () => {
     const reduced = { ...target, status: fitStatus(target.status ?? {}) };
     expect(size(reduced.status)).toBeLessThan(size(target.status));
-    expect(workOf(snapshot, reduced).input).toEqual(workOf(snapshot, target).input);
+    expect(compileWork(snapshot, reduced).input).toEqual(compileWork(snapshot, target).input);
   });
 
   it('falls back to the marks on objects if the status omits all outputs', () => {
     const reduced = { ...target, status: smallestStatus(target.status ?? {}) };
-    const work = workOf(snapshot, reduced);
+    const work = compileWork(snapshot, reduced);
     expect(work.input.undo.flatMap(({ steps }) => steps)).toHaveLength(2000);
     expect(stepOf(work, 0)?.forward).toMatchObject({ phase: 'Failed', effect: 'Unknown', round: 0 });
     expect(stepOf(work, 0)?.forward.outputs).toBeUndefined();
@@ -128,7 +128,7 @@ describe.each([
 });
 
 it('keeps the outcome of an action whose outputs are available', () => {
-  const work = workOf(snapshotOf(1, 1), ran(1, 1));
+  const work = compileWork(snapshotOf(1, 1), ran(1, 1));
   expect(stepOf(work, 0)?.forward).toMatchObject({
     phase: 'Succeeded',
     outputs: { created: [{ kind: 'ConfigMap' }], priorRef: { digest: 'd'.repeat(64) } },
@@ -153,8 +153,8 @@ it('includes a response only once when the rollbacks of 2,000 actions read it', 
   }
   const body = 'b'.repeat(1000);
   Object.assign(statuses[0] ?? {}, { name: 'ask', outputs: { httpResponse: { statusCode: 200, body } } });
-  const work = workOf(snapshot, target);
-  expect(checkInputSize(work)).toBeUndefined();
+  const work = compileWork(snapshot, target);
+  expect(checkRunInputSize(work)).toBeUndefined();
   expect(JSON.stringify(work.input).split(body)).toHaveLength(2);
   expect(work.input.undo[0]?.steps).toHaveLength(1999);
 });
@@ -167,7 +167,7 @@ it('rejects an input that exceeds the Temporal size limit before anything is loc
     action.name = nameOf(index);
     action.dependsOn = [1, 2, 3, 4].filter((back) => back <= index).map((back) => nameOf(index - back));
   }
-  expect(checkInputSize(workOf(snapshot, undefined))).toMatchObject({
+  expect(checkRunInputSize(compileWork(snapshot, undefined))).toMatchObject({
     reason: 'PlanTooLarge',
     message: expect.stringContaining('split the plan') as string,
   });
@@ -178,5 +178,5 @@ it('includes no outputs for a rollback that reads none', () => {
   const [action] = snapshot.workflows['ns/restore']?.spec.actions ?? [];
   const rollback = { type: 'HTTP' as const, http: { url: 'https://gslb.example.com', method: 'POST' } };
   Object.assign(action ?? {}, { rollback });
-  expect(stepOf(workOf(snapshot, ran(1, 1)), 0)?.outputs).toEqual({});
+  expect(stepOf(compileWork(snapshot, ran(1, 1)), 0)?.outputs).toEqual({});
 });

@@ -12,16 +12,16 @@ import { shareViews } from '../../../api/plan/undo/shared-views.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow, StageStatus } from '../../../api/plan/types.js';
 import { planUndo } from '../../../api/plan/undo/undo.js';
 import type { RunIdentity, RunInput, SnapshotRef } from '../../../workflows/plan/contract.js';
-import { originOf } from './checks.js';
+import { findOriginalExecutionUid } from './checks.js';
 import { nothingToUndo } from './plan-checks.js';
-import { refusalOf, refuse, Refused, throwIf } from './refused.js';
-import { checkNewest, checkStays, checkTarget } from './revert-target.js';
-import { sealBytes } from './seal-input.js';
+import { problemsToRefusal, rejectStart, StartRejectedError, throwIfRejected } from './refused.js';
+import { checkTargetIsNewest, checkTargetNotTerminating, checkRevertTarget } from './revert-target.js';
+import { estimateSealBytes } from './seal-input.js';
 import { expandStages, hasLostOutputs } from '../status/size-guard.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
 /** The stages to execute or undo, and their initial statuses. */
-export interface Work {
+export interface RunWork {
   input: Pick<
     RunInput,
     'stages' | 'undo' | 'undoStatuses' | 'failurePolicy' | 'onFailure' | 'maxConcurrentStages'
@@ -45,13 +45,13 @@ export interface WorkSource {
  * @param recorded the snapshot of a run that an interrupted attempt already started. If given, it is used.
  * @throws {@link Refused}
  */
-export async function findWork(
+export async function findWorkSource(
   deps: Pick<DrDeps, 'kube' | 'caches' | 'snapshots'>,
   execution: DRPlanExecution,
   plan: DRPlan,
   recorded: SnapshotRef | undefined,
 ): Promise<WorkSource> {
-  if (execution.spec.operationType === 'Revert') return findUndo(deps, execution, plan, recorded);
+  if (execution.spec.operationType === 'Revert') return findRevertWork(deps, execution, plan, recorded);
   if (recorded !== undefined) return { snapshot: await readSnapshot(deps, recorded) };
   const { snapshot, missing } = takeSnapshot({
     plan,
@@ -87,22 +87,24 @@ export async function areWorkflowsOutdated(
 }
 
 const refuseMissing = (plan: string, missing: readonly string[]): never =>
-  refuse(
+  rejectStart(
     'WorkflowNotFound',
     `plan "${plan}" uses DRWorkflows that do not exist: ${missing.join(', ')}; create them or correct the references`,
   );
 
-async function findUndo(
+async function findRevertWork(
   deps: Pick<DrDeps, 'kube' | 'caches' | 'snapshots'>,
   execution: DRPlanExecution,
   plan: DRPlan,
   recorded: SnapshotRef | undefined,
 ): Promise<WorkSource> {
   const target = await findTarget(deps, execution);
-  throwIf(checkTarget(execution, target));
+  throwIfRejected(checkRevertTarget(execution, target));
   if (target?.status?.snapshotRef === undefined) throw new Error('unreachable: the target was checked');
-  if (recorded === undefined) throwIf(checkStays(target));
-  throwIf(checkNewest(execution, target, deps.caches.executions.list(), plan.status?.executionHistory));
+  if (recorded === undefined) throwIfRejected(checkTargetNotTerminating(target));
+  throwIfRejected(
+    checkTargetIsNewest(execution, target, deps.caches.executions.list(), plan.status?.executionHistory),
+  );
   const snapshot = await readSnapshot(
     deps,
     recorded ?? { ...target.status.snapshotRef, namespace: execution.metadata.namespace ?? 'default' },
@@ -125,7 +127,7 @@ async function readSnapshot(
 ): Promise<Snapshot> {
   return deps.snapshots.read(ref).catch((error: unknown) => {
     if (error instanceof Error && error.name !== 'KubeError') {
-      return refuse(
+      return rejectStart(
         'SnapshotUnreadable',
         `${error.message}; without it the execution cannot be undone automatically`,
       );
@@ -155,9 +157,9 @@ async function findTarget(
  *
  * @throws {@link Refused}
  */
-export function workOf(snapshot: Snapshot, target: DRPlanExecution | undefined): Work {
+export function compileWork(snapshot: Snapshot, target: DRPlanExecution | undefined): RunWork {
   const compiled = compileRun({ snapshot });
-  if (!compiled.ok) throw new Refused(refusalOf(compiled.problems));
+  if (!compiled.ok) throw new StartRejectedError(problemsToRefusal(compiled.problems));
   const { stages, failurePolicy, onFailure, maxConcurrentStages } = compiled;
   const plan = { failurePolicy, onFailure, maxConcurrentStages };
   const actions = countActions(stages);
@@ -167,13 +169,13 @@ export function workOf(snapshot: Snapshot, target: DRPlanExecution | undefined):
   }
   const { undone = [], phase, temporal } = target.status ?? {};
   const sealKey = temporal?.sealKey;
-  const origin = originOf(target);
+  const origin = findOriginalExecutionUid(target);
   const stageStatuses = expandStages(target);
   const undo = planUndo({ stages, statuses: stageStatuses, undone }).map((stage) =>
     withSteps(stage, withLostOutputs),
   );
   if (phase !== 'Succeeded' && !hasEffects(stageStatuses, undone)) {
-    throw new Refused(nothingToUndo(target.metadata.name, phase));
+    throw new StartRejectedError(nothingToUndo(target.metadata.name, phase));
   }
   const steps = new Map(undo.map((stage) => [stage.index, stage.status]));
   const at = new Date().toISOString();
@@ -192,7 +194,7 @@ export function workOf(snapshot: Snapshot, target: DRPlanExecution | undefined):
     ),
   };
   return {
-    ...fitted(input),
+    ...fitRevertInput(input),
     statuses,
     actions,
     target: {
@@ -206,15 +208,15 @@ export function workOf(snapshot: Snapshot, target: DRPlanExecution | undefined):
 }
 
 /** Shrinks the input of a revert if it exceeds Temporal's payload limit. */
-function fitted(input: Work['input']): Pick<Work, 'input' | 'bytes'> {
+function fitRevertInput(input: RunWork['input']): Pick<RunWork, 'input' | 'bytes'> {
   const bytes = sizeOf(input);
   if (bytes <= MAX_INPUT_BYTES) return { input, bytes };
   const shared = { ...input, undo: input.undo.map(shareViews) };
-  const less = sizeOf(shared);
-  if (less <= MAX_INPUT_BYTES) return { input: shared, bytes: less };
+  const sharedBytes = sizeOf(shared);
+  if (sharedBytes <= MAX_INPUT_BYTES) return { input: shared, bytes: sharedBytes };
   // Drop the outputs. The undo then finds created objects by their ownership metadata, which is slower but better than
   // no undo.
-  return { input: { ...shared, undo: shared.undo.map((stage) => withSteps(stage, asUnanswered)) } };
+  return { input: { ...shared, undo: shared.undo.map((stage) => withSteps(stage, asUnknownOutcome)) } };
 }
 
 const withSteps = (stage: UndoStageInput, change: (step: UndoStep) => UndoStep): UndoStageInput => ({
@@ -223,18 +225,19 @@ const withSteps = (stage: UndoStageInput, change: (step: UndoStep) => UndoStep):
 });
 
 const withLostOutputs = (step: UndoStep): UndoStep =>
-  hasLostOutputs({ ...step.forward, type: step.input.type }) ? asUnanswered(step) : step;
+  hasLostOutputs({ ...step.forward, type: step.input.type }) ? asUnknownOutcome(step) : step;
 
 /**
  * An action with unknown outputs is undone like one that never returned a result: its objects are found by their
  * ownership metadata.
  */
-function asUnanswered(step: UndoStep): UndoStep {
+function asUnknownOutcome(step: UndoStep): UndoStep {
   const { outputs: _, ...forward } = step.forward;
   return { ...step, forward: { ...forward, phase: 'Failed', effect: 'Unknown' } };
 }
 
-const sizeOf = (input: Work['input']): number => Buffer.byteLength(JSON.stringify(input)) + sealBytes(input);
+const sizeOf = (input: RunWork['input']): number =>
+  Buffer.byteLength(JSON.stringify(input)) + estimateSealBytes(input);
 
 /** Temporal accepts 2 MiB per input. The remainder is reserved for the fields that every run has besides its stages. */
 export const MAX_INPUT_BYTES = 2 * 1024 * 1024 - 64 * 1024;
@@ -245,8 +248,8 @@ export const MAX_INPUT_BYTES = 2 * 1024 * 1024 - 64 * 1024;
  * @param options.isForeseen the target has not run yet, and this checks in advance that it could be reverted
  * @param options.more bytes that will be added to the input
  */
-export function checkInputSize(
-  { input, target, bytes }: Work,
+export function checkRunInputSize(
+  { input, target, bytes }: RunWork,
   options: { isForeseen?: boolean; more?: number } = {},
 ): Refusal | undefined {
   const size = (bytes ?? sizeOf(input)) + (options.more ?? 0);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
-import { answersOf } from './answers.js';
+import { findApprovalAnswers } from './answers.js';
 
 const approval = {
   message: 'go?',
@@ -44,11 +44,11 @@ it('trusts approval records only while admission is enabled', () => {
     [ANNOTATIONS.approvals]: JSON.stringify([record]),
     [ANNOTATIONS.approve]: 'x',
   });
-  expect(answersOf(carried, { verified: true, allowUnverified: true })).toEqual({
+  expect(findApprovalAnswers(carried, { verified: true, allowUnverified: true })).toEqual({
     answers: [record],
     unverified: false,
   });
-  expect(answersOf(carried, { verified: false, allowUnverified: false })).toEqual({
+  expect(findApprovalAnswers(carried, { verified: false, allowUnverified: false })).toEqual({
     answers: [],
     unverified: true,
   });
@@ -57,12 +57,12 @@ it('trusts approval records only while admission is enabled', () => {
 it('reports an unverified record only while its action is still waiting', () => {
   const none = { verified: false, allowUnverified: false };
   const claimed = execution({ [ANNOTATIONS.approvals]: JSON.stringify([record]) });
-  expect(answersOf(claimed, none)).toEqual({ answers: [], unverified: true });
-  expect(answersOf({ ...claimed, status: {} }, none)).toEqual({ answers: [], unverified: false });
+  expect(findApprovalAnswers(claimed, none)).toEqual({ answers: [], unverified: true });
+  expect(findApprovalAnswers({ ...claimed, status: {} }, none)).toEqual({ answers: [], unverified: false });
 });
 
 it('accepts an answer from any user if the installation allows it, and marks it as unverified', () => {
-  const found = answersOf(execution({ [ANNOTATIONS.reject]: 'no' }), {
+  const found = findApprovalAnswers(execution({ [ANNOTATIONS.reject]: 'no' }), {
     verified: false,
     allowUnverified: true,
   });

@@ -1,4 +1,4 @@
-import { findPending, readAnswer } from '../../../api/plan/actions/approval-answers.js';
+import { findPendingApproval, parseApprovalAnnotation } from '../../../api/plan/actions/approval-answers.js';
 import type { ApprovalAnswer } from '../../../api/plan/actions/approval-answers.js';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { isObject, parseJson } from '../../../api/core/json.js';
@@ -13,12 +13,13 @@ export interface AnswerTrust {
 }
 
 /** Returns the approval answers on an execution, and whether any answer was ignored because it is not authenticated. */
-export function answersOf(
+export function findApprovalAnswers(
   execution: DRPlanExecution,
   trust: AnswerTrust,
 ): { answers: ApprovalAnswer[]; unverified: boolean } {
   const { annotations = {} } = execution.metadata;
-  if (trust.verified) return { answers: readAnswers(annotations[ANNOTATIONS.approvals]), unverified: false };
+  if (trust.verified)
+    return { answers: parseRecordedAnswers(annotations[ANNOTATIONS.approvals]), unverified: false };
   const given = [
     [annotations[ANNOTATIONS.approve], 'Approve'] as const,
     [annotations[ANNOTATIONS.reject], 'Reject'] as const,
@@ -26,14 +27,14 @@ export function answersOf(
   if (!trust.allowUnverified) {
     const stages = execution.status?.stageStatuses ?? [];
     // An unverified record for a pending approval would have been accepted with admission enabled.
-    const claimed = readAnswers(annotations[ANNOTATIONS.approvals]).some(
-      ({ at }) => !('problem' in findPending(stages, at)),
+    const claimed = parseRecordedAnswers(annotations[ANNOTATIONS.approvals]).some(
+      ({ at }) => !('problem' in findPendingApproval(stages, at)),
     );
     return { answers: [], unverified: given.length > 0 || claimed };
   }
   const answers = given.flatMap(([text = '', decision]): ApprovalAnswer[] => {
-    const { at, comment } = readAnswer(text);
-    const pending = findPending(execution.status?.stageStatuses ?? [], at);
+    const { at, comment } = parseApprovalAnnotation(text);
+    const pending = findPendingApproval(execution.status?.stageStatuses ?? [], at);
     if ('problem' in pending) return [];
     return [
       {
@@ -52,7 +53,7 @@ export function answersOf(
 }
 
 /** Parses the answers recorded by admission. Other entries in the list are ignored. */
-export function readAnswers(text: string | undefined): ApprovalAnswer[] {
+export function parseRecordedAnswers(text: string | undefined): ApprovalAnswer[] {
   if (text === undefined) return [];
   const list = parseJson(text);
   return Array.isArray(list) ? (list as unknown[]).filter(isAnswer) : [];

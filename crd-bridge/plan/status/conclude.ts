@@ -1,41 +1,41 @@
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
-import { reportOf } from '../../../api/plan/undo/undo.js';
+import { buildRevertReport } from '../../../api/plan/undo/undo.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract-updates.js';
-import { endOnPlan } from '../lock/plan-state.js';
+import { recordEndOnPlan } from '../lock/plan-state.js';
 import { findPlan } from '../start/find-plan.js';
 import { refOf } from '../../core/object-ref.js';
-import { identityOf } from '../start/identity.js';
+import { executionIdentityOf } from '../start/identity.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { letGo } from './finalizer.js';
+import { releaseFinishedExecution } from './finalizer.js';
 import { applyFinish } from './projection.js';
 import { applyRevertToTarget } from './revert-end.js';
 import { smallestStatus } from './size-guard.js';
-import { unconfirmedPlaces } from './stop-unconfirmed.js';
-import { tellFailures } from './tell-failures.js';
-import { fieldsOf } from '../log-fields.js';
+import { listUnconfirmedLocations } from './stop-unconfirmed.js';
+import { recordActionFailureEvents } from './tell-failures.js';
+import { executionLogFields } from '../log-fields.js';
 
 export type ConcludeDeps = Pick<DrDeps, 'caches' | 'events' | 'kube' | 'log' | 'mutex' | 'writer'>;
 
 /** Ends an execution on behalf of a run that can no longer do so. As always, the plan is updated first. */
-export async function conclude(
+export async function concludeExecution(
   deps: ConcludeDeps,
   execution: CachedExecution,
   end: FinishUpdate,
 ): Promise<void> {
   const { caches, writer } = deps;
-  const identity = identityOf(execution);
+  const identity = executionIdentityOf(execution);
   const plan = await findPlan(deps, identity.namespace, execution.spec.planRef);
   if (plan !== undefined) {
     await deps.mutex.run(`DRPlan ${identity.namespace}/${plan.metadata.name}`, () =>
-      writer.status(caches.plans, refOf(plan), ({ status }) => endOnPlan(status, identity, end), {
+      writer.status(caches.plans, refOf(plan), ({ status }) => recordEndOnPlan(status, identity, end), {
         confirm: true,
       }),
     );
   }
   const update =
-    identity.operation === 'Revert' ? { ...end, ...(await tellTarget(deps, execution, end)) } : end;
+    identity.operation === 'Revert' ? { ...end, ...(await recordRevertOnTarget(deps, execution, end)) } : end;
   let before: DRPlanExecutionStatus | undefined;
   const result = await writer.status(
     caches.executions,
@@ -50,11 +50,14 @@ export async function conclude(
     { live: true, smaller: smallestStatus },
   );
   if (result.kind === 'gone') return;
-  await letGo(deps, result.object);
+  await releaseFinishedExecution(deps, result.object);
   if (result.kind !== 'written') return;
   const { phase, reason, message } = end;
-  deps.log.warn({ ...fieldsOf(execution), phase, reason, message }, 'run ended without a final update');
-  tellFailures(deps.events, execution, { before, after: result.object.status });
+  deps.log.warn(
+    { ...executionLogFields(execution), phase, reason, message },
+    'run ended without a final update',
+  );
+  recordActionFailureEvents(deps.events, execution, { before, after: result.object.status });
   deps.events.record(execution, {
     type: end.phase === 'Failed' ? 'Warning' : 'Normal',
     reason: `${identity.operation === 'Revert' ? 'Revert' : 'Execution'}${end.phase}`,
@@ -64,7 +67,7 @@ export async function conclude(
 }
 
 /** Writes the result of a revert to its target's status, so that the next revert skips what has already been undone. */
-async function tellTarget(
+async function recordRevertOnTarget(
   deps: ConcludeDeps,
   revert: CachedExecution,
   end: FinishUpdate,
@@ -84,7 +87,7 @@ async function tellTarget(
   const ended = applyFinish(live.status, end);
   // The revert has written its final status after all, and it updates its target before that.
   if (ended === undefined) return {};
-  const report = reportOf(ended.stageStatuses ?? []);
+  const report = buildRevertReport(ended.stageStatuses ?? []);
   const isOlder =
     Date.parse(target?.metadata.creationTimestamp ?? '') <= Date.parse(live.metadata.creationTimestamp ?? '');
   if (target === undefined || !isOlder || !isTerminalExecution(target.status?.phase)) return report;
@@ -96,7 +99,7 @@ async function tellTarget(
       applyRevertToTarget(
         status,
         { ...end, ...report },
-        { apiVersion: API_VERSION, kind, unconfirmed: unconfirmedPlaces(ended.stageStatuses ?? []) },
+        { apiVersion: API_VERSION, kind, unconfirmed: listUnconfirmedLocations(ended.stageStatuses ?? []) },
       ),
   );
   return report;

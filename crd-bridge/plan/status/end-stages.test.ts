@@ -3,10 +3,10 @@ import type { StageStatus } from '../../../api/plan/types.js';
 import type { RunDescription } from '../../../client/runs/runs.js';
 import type { SettlementState } from '../../../client/runs/settlements.js';
 import type { SettlementInput } from '../../../workflows/plan/contract.js';
-import type { Unfinished } from '../../../workflows/plan/contract-bridge.js';
+import type { UnfinishedWork } from '../../../workflows/plan/contract-bridge.js';
 import type { ActionOutcome } from '../../../workflows/plan/contract-tasks.js';
 import { createTestSealer } from '../testing/sealer.js';
-import { endStages } from './end-stages.js';
+import { endOrphanedStages } from './end-stages.js';
 import type { EndStagesDeps } from './end-stages.js';
 
 const sealer = createTestSealer();
@@ -31,20 +31,23 @@ const ended = [{ workflow: 0, action: 0, outcome }];
 const begun = [{ workflow: 0, action: 0 }];
 
 /** A fake Temporal in which workflows close when terminated, and the test sets the settlement state. */
-function temporal(workflows: Record<string, Partial<RunDescription>>, unfinished: Partial<Unfinished> = {}) {
+function temporal(
+  workflows: Record<string, Partial<RunDescription>>,
+  unfinished: Partial<UnfinishedWork> = {},
+) {
   const world = {
     workflows: new Map(Object.entries(workflows)),
     settlement: { kind: 'none' } as SettlementState,
     terminated: [] as string[],
     started: [] as SettlementInput[],
   };
-  const silent = (): void => undefined;
+  const noop = (): void => undefined;
   const deps: EndStagesDeps = {
     cluster: 'c',
     sealer,
     bounds: { undoStepMs: 1, settleMs: 1, pauseReminderMs: 1 },
     taskWaitMs: 30_000,
-    log: { debug: silent, info: silent, warn: silent, error: silent },
+    log: { debug: noop, info: noop, warn: noop, error: noop },
     runs: {
       describeChild: (_run, workflowId) => {
         const found = world.workflows.get(workflowId);
@@ -56,10 +59,10 @@ function temporal(workflows: Record<string, Partial<RunDescription>>, unfinished
         world.workflows.set(workflowId, { state: 'Terminated' });
         return Promise.resolve('accepted');
       },
-      told: () => Promise.resolve({ begun, ended }),
+      readStageActions: () => Promise.resolve({ begun, ended }),
       unfinished: () => Promise.resolve({ actions: [], plans: [], ...unfinished }),
       settlements: {
-        look: () => Promise.resolve(world.settlement),
+        getState: () => Promise.resolve(world.settlement),
         start: (input, { replaces = false } = {}) => {
           world.started.push({ ...input, ...(replaces && { replaces }) });
           return Promise.resolve();
@@ -67,22 +70,22 @@ function temporal(workflows: Record<string, Partial<RunDescription>>, unfinished
       },
     },
   };
-  const look = (seconds: number, stages = [stage('Running')]) =>
-    endStages(deps, run, { operation: 'Execute', stages, fields: FIELDS }, CLOSED + seconds * SECOND);
-  return { world, look };
+  const poll = (seconds: number, stages = [stage('Running')]) =>
+    endOrphanedStages(deps, run, { operation: 'Execute', stages, fields: FIELDS }, CLOSED + seconds * SECOND);
+  return { world, poll };
 }
 
 /** An action that the stage started but did not finish. */
-const ACTION = {} as Unfinished['actions'][number];
+const ACTION = {} as UnfinishedWork['actions'][number];
 
 describe('the stages of an externally ended run', () => {
   it('get two minutes to cancel themselves, and are then terminated [S5.59]', async () => {
-    const { world, look } = temporal({ 'id/s0': { state: 'Running' } });
-    expect(await look(119)).toEqual({ kind: 'acting', message: 'stages that are still running: id/s0' });
+    const { world, poll } = temporal({ 'id/s0': { state: 'Running' } });
+    expect(await poll(119)).toEqual({ kind: 'acting', message: 'stages that are still running: id/s0' });
     expect(world.terminated).toEqual([]);
-    expect(await look(120)).toMatchObject({ kind: 'acting' });
+    expect(await poll(120)).toMatchObject({ kind: 'acting' });
     expect(world.terminated).toEqual(['id/s0']);
-    expect(await look(122)).toMatchObject({ kind: 'over', stages: [{ index: 0, interrupted: true }] });
+    expect(await poll(122)).toMatchObject({ kind: 'over', stages: [{ index: 0, interrupted: true }] });
   });
 
   it.each([
@@ -95,21 +98,21 @@ describe('the stages of an externally ended run', () => {
       { waiting: { what: 'workflow' as const, since: new Date(CLOSED - 30 * SECOND) } },
     ],
   ])('are terminated immediately if %s', async (_, state) => {
-    const { world, look } = temporal({ 'id/s0': { state: 'Running', ...state } });
-    await look(0);
+    const { world, poll } = temporal({ 'id/s0': { state: 'Running', ...state } });
+    await poll(0);
     expect(world.terminated).toEqual(['id/s0']);
   });
 
   it('are not terminated while they wait for a worker slot', async () => {
     const waiting = { what: 'activity' as const, since: new Date(CLOSED - 60 * SECOND) };
-    const { world, look } = temporal({ 'id/s0': { state: 'Running', waiting } });
-    await look(0);
+    const { world, poll } = temporal({ 'id/s0': { state: 'Running', waiting } });
+    await poll(0);
     expect(world.terminated).toEqual([]);
   });
 
   it('need no settlement if no action was interrupted, because their histories have the results', async () => {
-    const { world, look } = temporal({ 'id/s0': { state: 'Terminated' } });
-    const found = await look(0);
+    const { world, poll } = temporal({ 'id/s0': { state: 'Terminated' } });
+    const found = await poll(0);
     expect(world.started).toEqual([]);
     expect(found).toMatchObject({
       kind: 'over',
@@ -121,51 +124,51 @@ describe('the stages of an externally ended run', () => {
   });
 
   it('are settled once, before the run is finalized [S5.59]', async () => {
-    const { world, look } = temporal({ 'id/s0': { state: 'Terminated' } }, { actions: [ACTION] });
-    expect(await look(0)).toMatchObject({ kind: 'acting' });
+    const { world, poll } = temporal({ 'id/s0': { state: 'Terminated' } }, { actions: [ACTION] });
+    expect(await poll(0)).toMatchObject({ kind: 'acting' });
     expect(world.started).toMatchObject([{ cluster: 'c', workflowId: 'id/s0' }]);
     world.settlement = { kind: 'open', isAnswered: true, waitsFor: 'pods of Job x' };
-    expect(await look(600)).toMatchObject({
+    expect(await poll(600)).toMatchObject({
       kind: 'acting',
       message: expect.stringContaining('pods of Job x'),
     });
     world.settlement = { kind: 'ended', settled: ended };
-    expect(await look(601)).toMatchObject({ kind: 'over', stages: [{ settled: ended }], unsettled: [] });
+    expect(await poll(601)).toMatchObject({ kind: 'over', stages: [{ settled: ended }], unsettled: [] });
     expect(world.started).toHaveLength(1);
   });
 
   it('replace a foreign workflow that has the id of their settlement', async () => {
-    const { world, look } = temporal({ 'id/s0': { state: 'Terminated' } }, { actions: [ACTION] });
+    const { world, poll } = temporal({ 'id/s0': { state: 'Terminated' } }, { actions: [ACTION] });
     world.settlement = { kind: 'foreign' };
-    expect(await look(0)).toMatchObject({ kind: 'acting' });
+    expect(await poll(0)).toMatchObject({ kind: 'acting' });
     expect(world.started).toMatchObject([{ workflowId: 'id/s0', runId: 'r', replaces: true }]);
   });
 
   it('are reported as unsettled if no worker settles them within 30 s [S5.59]', async () => {
-    const { world, look } = temporal({ 'id/s0': { state: 'Terminated' } }, { plans: [ACTION] });
+    const { world, poll } = temporal({ 'id/s0': { state: 'Terminated' } }, { plans: [ACTION] });
     const waiting = { what: 'workflow' as const, since: new Date(CLOSED) };
     world.settlement = { kind: 'open', isAnswered: false, waiting };
-    expect(await look(29)).toMatchObject({ kind: 'acting' });
-    expect(await look(30)).toMatchObject({
+    expect(await poll(29)).toMatchObject({ kind: 'acting' });
+    expect(await poll(30)).toMatchObject({
       kind: 'over',
       stages: [{ index: 0, settled: [] }],
       unsettled: ['no worker is available to settle the interrupted actions of "id/s0"'],
     });
     // Workers that are running but busy will pick it up eventually.
     world.settlement = { kind: 'open', isAnswered: true, waiting };
-    expect(await look(60)).toMatchObject({ kind: 'acting' });
+    expect(await poll(60)).toMatchObject({ kind: 'acting' });
     world.settlement = { kind: 'failed', message: 'no such workflow type' };
-    expect(await look(0)).toMatchObject({ unsettled: [expect.stringContaining('no such workflow type')] });
+    expect(await poll(0)).toMatchObject({ unsettled: [expect.stringContaining('no such workflow type')] });
   });
 
   it('include a rollback within the run, which is settled but not reported as a stage', async () => {
-    const { world, look } = temporal({ 'id/r0': { state: 'Running' } }, { actions: [ACTION] });
-    await look(120, [stage('Failed')]);
+    const { world, poll } = temporal({ 'id/r0': { state: 'Running' } }, { actions: [ACTION] });
+    await poll(120, [stage('Failed')]);
     expect(world.terminated).toEqual(['id/r0']);
-    await look(122, [stage('Failed')]);
+    await poll(122, [stage('Failed')]);
     expect(world.started).toMatchObject([{ workflowId: 'id/r0' }]);
     world.settlement = { kind: 'ended', settled: ended };
-    expect(await look(124, [stage('Failed')])).toEqual({
+    expect(await poll(124, [stage('Failed')])).toEqual({
       kind: 'over',
       stages: [],
       undone: [],

@@ -7,17 +7,20 @@ import type { Sealer } from '../../../api/core/seal.js';
 import type { RunDescription, Runs } from '../../../client/runs/runs.js';
 import type { Operation, RunBounds, SettlementInput } from '../../../workflows/plan/contract.js';
 import { sealedSettlement } from '../../../workflows/plan/sealed.js';
-import type { Settled, StageUpdate } from '../../../workflows/plan/contract-updates.js';
+import type { SettledAction, StageUpdate } from '../../../workflows/plan/contract-updates.js';
 import type { Log } from '../../core/log.js';
-import type { RunFields } from '../log-fields.js';
+import type { ExecutionLogFields } from '../log-fields.js';
 import { inspectStageRuns } from './stage-runs.js';
-import type { TornStage } from './stage-runs.js';
+import type { InterruptedStage } from './stage-runs.js';
 
 /** How long stages get to cancel themselves before the bridge terminates and settles them. */
 const STAGES_WAIT_MS = 120_000;
 
 export interface EndStagesDeps {
-  runs: Pick<Runs, 'describeChild' | 'stageResult' | 'terminate' | 'told' | 'unfinished' | 'settlements'>;
+  runs: Pick<
+    Runs,
+    'describeChild' | 'stageResult' | 'terminate' | 'readStageActions' | 'unfinished' | 'settlements'
+  >;
   cluster: string;
   sealer: Pick<Sealer, 'seal' | 'verify'>;
   bounds: RunBounds;
@@ -47,60 +50,64 @@ export type StagesEnd =
  * @param shown the run as recorded in status, and its log fields
  * @param now milliseconds since the Unix epoch
  */
-export async function endStages(
+export async function endOrphanedStages(
   deps: EndStagesDeps,
   run: RunDescription,
-  shown: { operation: Operation; stages: readonly StageStatus[]; fields: RunFields },
+  shown: { operation: Operation; stages: readonly StageStatus[]; fields: ExecutionLogFields },
   now: number,
 ): Promise<StagesEnd> {
   const { open, torn, stages, undone } = await inspectStageRuns(deps.runs, run, shown);
   if (open.length > 0) {
     const isLate = now >= (run.closeTime?.getTime() ?? 0) + STAGES_WAIT_MS;
-    const stuck = open.filter((stage) => isLate || cannotGoOn(deps, stage, now));
+    const stuck = open.filter((stage) => isLate || isStuck(deps, stage, now));
     for (const { workflowId } of stuck) await terminate(deps, workflowId, run, shown.fields);
     return { kind: 'acting', message: `stages that are still running: ${open.map(idOf).join(', ')}` };
   }
-  const looks = await Promise.all(torn.map((stage) => settle(deps, stage, now)));
-  const waiting = looks.flatMap((look) => (look.kind === 'waiting' ? [look.message] : []));
+  const settlements = await Promise.all(torn.map((stage) => settleStage(deps, stage, now)));
+  const waiting = settlements.flatMap((settlement) =>
+    settlement.kind === 'waiting' ? [settlement.message] : [],
+  );
   if (waiting.length > 0) return { kind: 'acting', message: waiting.join('; ') };
   const at = run.closeTime?.toISOString() ?? new Date(now).toISOString();
   const ended: StageUpdate[] = [];
   for (const [index, stage] of torn.entries()) {
     const known = shown.stages[stage.index];
-    const look = looks[index];
+    const settlement = settlements[index];
     if (!stage.isShown || known === undefined) continue;
-    const settled = look?.kind === 'settled' ? look.settled : [];
+    const settled = settlement?.kind === 'settled' ? settlement.settled : [];
     ended.push({
-      ...interrupted(stage.index, known, at),
+      ...buildInterruptedUpdate(stage.index, known, at),
       settled,
-      ...(await deps.runs.told(stage)),
+      ...(await deps.runs.readStageActions(stage)),
     });
   }
   return {
     kind: 'over',
     stages: [...stages, ...ended],
     undone,
-    unsettled: looks.flatMap((look) => (look.kind === 'unsettled' ? [look.message] : [])),
+    unsettled: settlements.flatMap((settlement) =>
+      settlement.kind === 'unsettled' ? [settlement.message] : [],
+    ),
   };
 }
 
 const idOf = ({ workflowId }: { workflowId: string }): string => workflowId;
 
 /** Whether a stage cannot cancel itself, because its workflow task keeps failing or no worker picks it up. */
-function cannotGoOn(
+function isStuck(
   { taskWaitMs }: Pick<EndStagesDeps, 'taskWaitMs'>,
   { failing, waiting }: RunDescription,
   now: number,
 ): boolean {
-  const isUntaken = waiting?.what === 'workflow' && now - waiting.since.getTime() >= taskWaitMs;
-  return failing !== undefined || isUntaken;
+  const isTaskUnclaimed = waiting?.what === 'workflow' && now - waiting.since.getTime() >= taskWaitMs;
+  return failing !== undefined || isTaskUnclaimed;
 }
 
 async function terminate(
   { runs, log }: EndStagesDeps,
   workflowId: string,
   run: RunDescription,
-  fields: RunFields,
+  fields: ExecutionLogFields,
 ): Promise<void> {
   const sent = await runs.terminate(
     workflowId,
@@ -109,44 +116,48 @@ async function terminate(
   log.warn({ ...fields, workflowId, sent }, 'terminated a leftover workflow of a finished run');
 }
 
-type Settling =
-  | { kind: 'settled'; settled: Settled[] }
+type SettlementState =
+  | { kind: 'settled'; settled: SettledAction[] }
   | { kind: 'waiting'; message: string }
   /** It cannot be settled now. A settlement that is waiting for a worker still continues once one is available. */
   | { kind: 'unsettled'; message: string };
 
-async function settle(deps: EndStagesDeps, { workflowId, runId }: TornStage, now: number): Promise<Settling> {
+async function settleStage(
+  deps: EndStagesDeps,
+  { workflowId, runId }: InterruptedStage,
+  now: number,
+): Promise<SettlementState> {
   const { runs, cluster, bounds, sealer, taskWaitMs } = deps;
-  const look = await runs.settlements.look({ cluster, workflowId }, (input) =>
+  const settlement = await runs.settlements.getState({ cluster, workflowId }, (input) =>
     isSettlementOf(runId, input, sealer),
   );
-  switch (look.kind) {
+  switch (settlement.kind) {
     case 'none':
     case 'foreign': {
       const { actions, plans } = await runs.unfinished({ workflowId, runId });
       if (actions.length + plans.length === 0) return { kind: 'settled', settled: [] };
       const input = { cluster, workflowId, runId, bounds };
       const seal = sealer.seal('settlement', sealedSettlement(input));
-      await runs.settlements.start({ ...input, seal }, { replaces: look.kind === 'foreign' });
-      return { kind: 'waiting', message: settlingOf(workflowId) };
+      await runs.settlements.start({ ...input, seal }, { replaces: settlement.kind === 'foreign' });
+      return { kind: 'waiting', message: describeSettlement(workflowId) };
     }
     case 'open': {
-      const waitedMs = look.waiting === undefined ? 0 : now - look.waiting.since.getTime();
-      if (!look.isAnswered && waitedMs >= taskWaitMs)
+      const waitedMs = settlement.waiting === undefined ? 0 : now - settlement.waiting.since.getTime();
+      if (!settlement.isAnswered && waitedMs >= taskWaitMs)
         return {
           kind: 'unsettled',
           message: `no worker is available to settle the interrupted actions of "${workflowId}"`,
         };
-      const waitsFor = look.waitsFor === undefined ? '' : `: ${look.waitsFor}`;
-      return { kind: 'waiting', message: `${settlingOf(workflowId)}${waitsFor}` };
+      const waitsFor = settlement.waitsFor === undefined ? '' : `: ${settlement.waitsFor}`;
+      return { kind: 'waiting', message: `${describeSettlement(workflowId)}${waitsFor}` };
     }
     case 'failed':
       return {
         kind: 'unsettled',
-        message: `the interrupted actions of "${workflowId}" could not be settled: ${look.message}`,
+        message: `the interrupted actions of "${workflowId}" could not be settled: ${settlement.message}`,
       };
     case 'ended':
-      return { kind: 'settled', settled: look.settled };
+      return { kind: 'settled', settled: settlement.settled };
   }
 }
 
@@ -159,17 +170,17 @@ const isSettlementOf = async (
   input.runId === runId &&
   (await sealer.verify('settlement', sealedSettlement(input), input.seal)).kind === 'sealed';
 
-const settlingOf = (workflowId: string): string =>
+const describeSettlement = (workflowId: string): string =>
   `the settlement of the interrupted actions of "${workflowId}"`;
 
 /** Builds the status update for a stage whose own details are lost. */
-function interrupted(index: number, known: StageStatus, at: string): StageUpdate {
-  const { workflowExecutions: _, ...shell } = known;
+function buildInterruptedUpdate(index: number, known: StageStatus, at: string): StageUpdate {
+  const { workflowExecutions: _, ...header } = known;
   return {
     index,
     interrupted: true,
     status: {
-      ...shell,
+      ...header,
       phase: 'Failed',
       reason: 'Interrupted',
       message: 'the stage was ended with its run',

@@ -1,22 +1,22 @@
 /** Records the end of a run that could not report it, because it was closed externally or its Temporal was lost. */
-import { cancelAsked } from '../../../api/core/cancel.js';
+import { parseCancelAnnotation } from '../../../api/core/cancel.js';
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { RunDescription } from '../../../client/runs/runs.js';
 import type { RunProgress } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract-updates.js';
-import { cancellerOf } from '../kinds/execution-view.js';
-import { fieldsOf } from '../log-fields.js';
-import { identityOf, nameOfTemporal } from '../start/identity.js';
+import { findCancelRequester } from '../kinds/execution-view.js';
+import { executionLogFields } from '../log-fields.js';
+import { executionIdentityOf, formatTemporalIdentity } from '../start/identity.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { conclude } from './conclude.js';
+import { concludeExecution } from './conclude.js';
 import type { ConcludeDeps } from './conclude.js';
 import { setProgressing } from './progressing.js';
-import { endStages } from './end-stages.js';
+import { endOrphanedStages } from './end-stages.js';
 import type { StagesEnd } from './end-stages.js';
 
 const STAGES_POLL_MS = 2_000;
 
-export type EndedDeps = ConcludeDeps &
+export type EndedRunDeps = ConcludeDeps &
   Pick<DrDeps, 'cluster' | 'isAdmitted' | 'runs' | 'sealer' | 'settings'>;
 
 type StagesOver = Extract<StagesEnd, { kind: 'over' }>;
@@ -26,37 +26,37 @@ type StagesOver = Extract<StagesEnd, { kind: 'over' }>;
  *
  * @returns the requeue delay in milliseconds while part of the run is still active
  */
-export async function concludeClosed(
-  deps: EndedDeps,
+export async function concludeClosedRun(
+  deps: EndedRunDeps,
   execution: CachedExecution,
   run: RunDescription,
 ): Promise<number | undefined> {
-  const stages = await stagesOf(deps, execution, run);
+  const stages = await endStagesOfClosedRun(deps, execution, run);
   if (stages.kind === 'acting') {
-    const by = terminatedBy(deps, execution) === undefined ? ' externally' : '';
+    const by = findTerminationRequest(deps, execution) === undefined ? ' externally' : '';
     await setProgressing(deps, execution, {
       status: 'False',
       reason: 'Settling',
-      message: `the run was ${STATE_WORDS[run.state]}${by}; waiting for ${stages.message}`,
+      message: `the run was ${STATE_DESCRIPTIONS[run.state]}${by}; waiting for ${stages.message}`,
     });
     return STAGES_POLL_MS;
   }
-  await conclude(deps, execution, await lastWords(deps, execution, run, stages));
+  await concludeExecution(deps, execution, await buildFinalUpdate(deps, execution, run, stages));
   return undefined;
 }
 
 /** Records the end of a run that Temporal no longer has, or whose Temporal a user has declared permanently lost. */
-export async function concludeLost(
-  deps: EndedDeps,
+export async function concludeLostRun(
+  deps: EndedRunDeps,
   execution: CachedExecution,
   workflowId: string,
 ): Promise<void> {
-  const isGivenUp = cancelAsked(execution.metadata.annotations) === 'temporalLost';
+  const isGivenUp = parseCancelAnnotation(execution.metadata.annotations) === 'temporalLost';
   const why = isGivenUp
-    ? `run "${workflowId}" was in ${nameOfTemporal(execution.status?.temporal)}, which ${cancellerOf(deps, execution) ?? 'a user'} declared permanently lost`
+    ? `run "${workflowId}" was in ${formatTemporalIdentity(execution.status?.temporal)}, which ${findCancelRequester(deps, execution) ?? 'a user'} declared permanently lost`
     : `workflow "${workflowId}" was started but no longer exists in Temporal`;
-  await conclude(deps, execution, {
-    ...lastUpdate(deps, execution),
+  await concludeExecution(deps, execution, {
+    ...buildBaseUpdate(deps, execution),
     phase: 'Failed',
     reason: 'RunLost',
     message: `${why}; check what its actions have done, then revert this execution or create a new one`,
@@ -64,32 +64,39 @@ export async function concludeLost(
 }
 
 /** Ends the stages of a closed run. A run that completed normally has already waited for them. */
-async function stagesOf(
-  deps: EndedDeps,
+async function endStagesOfClosedRun(
+  deps: EndedRunDeps,
   execution: CachedExecution,
   run: RunDescription,
 ): Promise<StagesEnd> {
   if (run.state === 'Completed') return { kind: 'over', stages: [], undone: [], unsettled: [] };
   const stages = execution.status?.stageStatuses ?? [];
-  const shown = { operation: identityOf(execution).operation, stages, fields: fieldsOf(execution) };
+  const shown = {
+    operation: executionIdentityOf(execution).operation,
+    stages,
+    fields: executionLogFields(execution),
+  };
   const { bounds, taskWaitMs } = deps.settings;
-  return endStages({ ...deps, bounds, taskWaitMs }, run, shown, Date.now());
+  return endOrphanedStages({ ...deps, bounds, taskWaitMs }, run, shown, Date.now());
 }
 
 /** Returns the termination request on the execution and its author, or undefined if there is none. */
-function terminatedBy(deps: EndedDeps, execution: CachedExecution): { requestedBy?: string } | undefined {
-  if (cancelAsked(execution.metadata.annotations) !== 'terminate') return undefined;
-  const requestedBy = cancellerOf(deps, execution);
+function findTerminationRequest(
+  deps: EndedRunDeps,
+  execution: CachedExecution,
+): { requestedBy?: string } | undefined {
+  if (parseCancelAnnotation(execution.metadata.annotations) !== 'terminate') return undefined;
+  const requestedBy = findCancelRequester(deps, execution);
   return requestedBy === undefined ? {} : { requestedBy };
 }
 
 /** Builds the common fields of the final update on behalf of the run. */
-function lastUpdate(
-  { cluster }: EndedDeps,
+function buildBaseUpdate(
+  { cluster }: EndedRunDeps,
   execution: CachedExecution,
   run?: RunDescription,
 ): Omit<FinishUpdate, 'phase' | 'reason' | 'message'> {
-  const { namespace, name, uid, operation } = identityOf(execution);
+  const { namespace, name, uid, operation } = executionIdentityOf(execution);
   const { status, spec } = execution;
   const snapshot = {
     name: '',
@@ -118,8 +125,8 @@ function lastUpdate(
 }
 
 /** Builds the final update for a run that completed or was closed externally. */
-async function lastWords(
-  deps: EndedDeps,
+async function buildFinalUpdate(
+  deps: EndedRunDeps,
   execution: CachedExecution,
   run: RunDescription,
   own: StagesOver,
@@ -127,11 +134,12 @@ async function lastWords(
   const { runs } = deps;
   // A closed run still answers queries as long as a worker can replay its history.
   const progress: RunProgress | undefined = await runs.progress(run.workflowId, { runId: run.runId });
-  const asked = terminatedBy(deps, execution);
+  const termination = findTerminationRequest(deps, execution);
   const time = (run.closeTime ?? new Date()).toISOString();
-  const cancelRequest = progress?.cancelRequest ?? (asked && { ...asked, via: 'Annotation', time });
+  const cancelRequest =
+    progress?.cancelRequest ?? (termination && { ...termination, via: 'Annotation', time });
   const base = {
-    ...lastUpdate(deps, execution, run),
+    ...buildBaseUpdate(deps, execution, run),
     stages: [
       ...own.stages,
       ...(progress?.stages ?? []).flatMap((stage, index) =>
@@ -145,15 +153,16 @@ async function lastWords(
     const { phase, reason, message } = await runs.result(run.workflowId, run.runId);
     return { ...base, phase, reason, message };
   }
-  const by = asked === undefined ? 'externally' : `at the request of ${asked.requestedBy ?? 'a user'}`;
+  const by =
+    termination === undefined ? 'externally' : `at the request of ${termination.requestedBy ?? 'a user'}`;
   const unsettled = own.unsettled.map((what) => `; ${what}`).join('');
-  const message = `Temporal workflow "${run.workflowId}" was ${STATE_WORDS[run.state]} ${by}${unsettled}; check what the interrupted actions have done, then revert this execution or create a new one`;
+  const message = `Temporal workflow "${run.workflowId}" was ${STATE_DESCRIPTIONS[run.state]} ${by}${unsettled}; check what the interrupted actions have done, then revert this execution or create a new one`;
   return run.state === 'Cancelled'
     ? { ...base, phase: 'Cancelled', reason: 'Cancelled', message: 'the run was cancelled' }
     : { ...base, phase: 'Failed', reason: 'RunTerminated', message };
 }
 
-const STATE_WORDS: Record<RunDescription['state'], string> = {
+const STATE_DESCRIPTIONS: Record<RunDescription['state'], string> = {
   Running: 'ended',
   Completed: 'completed',
   Failed: 'failed',

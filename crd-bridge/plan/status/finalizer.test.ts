@@ -2,7 +2,7 @@ import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS, FINALIZERS } from '../../../api/core/group.js';
 import type { MetadataFields, StatusWriter } from '../../core/status-writer.js';
-import { createFinalizerSweep, holdTarget, letGo } from './finalizer.js';
+import { createFinalizerSweep, holdRevertTarget, releaseFinishedExecution } from './finalizer.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
 /** An ended target, a writer that rereads after a conflict, and a cache that has not seen the revert yet. */
@@ -49,12 +49,12 @@ describe('the target of a revert that starts just as the run of the target ends'
     async (first) => {
       const { deps, now } = setup();
       const seen = now();
-      const steps = [() => holdTarget(deps, revert, seen), () => letGo(deps, seen)];
+      const steps = [() => holdRevertTarget(deps, revert, seen), () => releaseFinishedExecution(deps, seen)];
       for (const step of first === 'the revert' ? steps : steps.reverse()) await step();
       expect(now().metadata.finalizers).toEqual([FINALIZERS.execution]);
-      await letGo(deps, now(), { after: 'another revert' });
+      await releaseFinishedExecution(deps, now(), { after: 'another revert' });
       expect(now().metadata.finalizers).toEqual([FINALIZERS.execution]);
-      await letGo(deps, now(), { after: 'r' });
+      await releaseFinishedExecution(deps, now(), { after: 'r' });
       expect(now().metadata.finalizers).toEqual([]);
       expect(now().metadata.annotations).toEqual({ [ANNOTATIONS.stamp]: 't' });
     },
@@ -64,8 +64,8 @@ describe('the target of a revert that starts just as the run of the target ends'
 it('keeps the original stamp on a restored copy when its revert ends [S5.60]', async () => {
   const { deps, now } = setup();
   now().metadata.annotations = { [ANNOTATIONS.stamp]: 'original-uid' };
-  expect(await holdTarget(deps, revert, now())).toBeUndefined();
-  await letGo(deps, now(), { after: 'r' });
+  expect(await holdRevertTarget(deps, revert, now())).toBeUndefined();
+  await releaseFinishedExecution(deps, now(), { after: 'r' });
   expect(now().metadata).toMatchObject({
     annotations: { [ANNOTATIONS.stamp]: 'original-uid' },
     finalizers: [],

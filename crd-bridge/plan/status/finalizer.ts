@@ -8,12 +8,12 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import { labelValue } from '../../../api/plan/naming.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
-import { pause } from '../../core/pause.js';
+import { sleepUnlessAborted } from '../../core/pause.js';
 import type { MetadataFields } from '../../core/status-writer.js';
 import { refOf } from '../../core/object-ref.js';
-import { checkStays, checkTarget, openRevertsOf } from '../start/revert-target.js';
+import { checkTargetNotTerminating, checkRevertTarget, listOpenReverts } from '../start/revert-target.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { fieldsOf } from '../log-fields.js';
+import { executionLogFields } from '../log-fields.js';
 
 type Deps = Pick<DrDeps, 'writer' | 'caches'>;
 
@@ -26,7 +26,7 @@ type Deps = Pick<DrDeps, 'writer' | 'caches'>;
  * @param options.after the UID of the finished revert, if that is why the execution is released
  * @param options.isForeign its metadata is evidence of its origin, so only the finalizer is removed
  */
-export async function letGo(
+export async function releaseFinishedExecution(
   { writer, caches }: Deps,
   execution: CachedExecution,
   { isForeign = false, after }: { isForeign?: boolean; after?: string } = {},
@@ -38,17 +38,20 @@ export async function letGo(
       if (!isTerminalExecution(current.status?.phase)) return undefined;
       const heldFor = current.metadata.annotations?.[ANNOTATIONS.heldFor];
       if (heldFor !== undefined && heldFor !== after) return undefined;
-      if (openRevertsOf(current, caches.executions.list()).length > 0) return undefined;
-      return released(current, isForeign);
+      if (listOpenReverts(current, caches.executions.list()).length > 0) return undefined;
+      return buildReleasedMetadata(current, isForeign);
     },
     { known: execution },
   );
 }
 
-function released({ metadata, spec }: CachedExecution, isForeign: boolean): MetadataFields | undefined {
+function buildReleasedMetadata(
+  { metadata, spec }: CachedExecution,
+  isForeign: boolean,
+): MetadataFields | undefined {
   const finalizers = metadata.finalizers ?? [];
-  const kept = finalizers.filter((name) => !isOurs(name));
-  if (isForeign) return kept.length === finalizers.length ? undefined : { finalizers: kept };
+  const remaining = finalizers.filter((name) => !isOwnFinalizer(name));
+  if (isForeign) return remaining.length === finalizers.length ? undefined : { finalizers: remaining };
   const { [ANNOTATIONS.heldFor]: _, ...annotations } = metadata.annotations ?? {};
   return {
     labels: { ...metadata.labels, [LABELS.plan]: labelValue(spec.planRef) },
@@ -57,11 +60,11 @@ function released({ metadata, spec }: CachedExecution, isForeign: boolean): Meta
       ...annotations,
       [ANNOTATIONS.stamp]: annotations[ANNOTATIONS.stamp] ?? metadata.uid ?? '',
     },
-    ...(kept.length !== finalizers.length && { finalizers: kept }),
+    ...(remaining.length !== finalizers.length && { finalizers: remaining }),
   };
 }
 
-const isOurs = (name: string): boolean =>
+const isOwnFinalizer = (name: string): boolean =>
   name === FINALIZERS.execution || name === FINALIZERS.legacyExecution;
 
 /**
@@ -71,19 +74,19 @@ const isOurs = (name: string): boolean =>
  *
  * @returns a rejection if the target cannot be held
  */
-export async function holdTarget(
+export async function holdRevertTarget(
   { writer, caches }: Deps,
   revert: DRPlanExecution,
   target: CachedExecution,
 ): Promise<Refusal | undefined> {
-  let going: Refusal | undefined;
+  let refusal: Refusal | undefined;
   const result = await writer.metadata(
     caches.executions,
     refOf(target),
     (current) => {
-      going = checkStays(current);
+      refusal = checkTargetNotTerminating(current);
       const { finalizers = [], annotations } = current.metadata;
-      if (going !== undefined) return undefined;
+      if (refusal !== undefined) return undefined;
       return {
         annotations: { ...annotations, [ANNOTATIONS.heldFor]: revert.metadata.uid ?? '' },
         ...(!finalizers.includes(FINALIZERS.execution) && {
@@ -93,7 +96,7 @@ export async function holdTarget(
     },
     { known: target },
   );
-  return result.kind === 'gone' ? checkTarget(revert, undefined) : going;
+  return result.kind === 'gone' ? checkRevertTarget(revert, undefined) : refusal;
 }
 
 /** Removes finalizers left behind by a crash or an earlier release. */
@@ -126,7 +129,7 @@ export function createFinalizerSweep(
 ): FinalizerSweep {
   const { caches, log } = deps;
 
-  const isLeft = ({ metadata, status }: CachedExecution): boolean =>
+  const hasLeftoverFinalizer = ({ metadata, status }: CachedExecution): boolean =>
     metadata.finalizers?.includes(FINALIZERS.execution) === true &&
     metadata.deletionTimestamp === undefined &&
     isTerminalExecution(status?.phase) &&
@@ -134,7 +137,7 @@ export function createFinalizerSweep(
 
   // A revert may have just started and not be in this cache yet, so a finalizer that is held for a revert only counts
   // as left over once two sweeps have seen it.
-  let unheld = new Set<string>();
+  let staleHolds = new Set<string>();
 
   async function sweep(signal: AbortSignal): Promise<void> {
     const all = caches.executions.list();
@@ -144,26 +147,26 @@ export function createFinalizerSweep(
     const needed = new Set(
       open.map(({ metadata, spec }) => `${metadata.namespace ?? ''}/${spec.revertExecutionRef ?? ''}`),
     );
-    const seen = unheld;
-    unheld = new Set();
-    for (const execution of all.filter(isLeft)) {
+    const seen = staleHolds;
+    staleHolds = new Set();
+    for (const execution of all.filter(hasLeftoverFinalizer)) {
       if (signal.aborted) return;
       const { namespace = '', name, uid = '', annotations } = execution.metadata;
       if (needed.has(`${namespace}/${name}`)) continue;
       const after = annotations?.[ANNOTATIONS.heldFor];
       if (after !== undefined && !seen.has(uid)) {
-        unheld.add(uid);
+        staleHolds.add(uid);
         continue;
       }
       try {
-        await letGo(deps, execution, { ...(after !== undefined && { after }) });
+        await releaseFinishedExecution(deps, execution, { ...(after !== undefined && { after }) });
       } catch (error) {
         log.warn(
-          { ...fieldsOf(execution), err: error },
+          { ...executionLogFields(execution), err: error },
           'could not remove the finalizer of a finished execution',
         );
       }
-      await pause(options.paceMs, signal);
+      await sleepUnlessAborted(options.paceMs, signal);
     }
   }
 
@@ -171,7 +174,7 @@ export function createFinalizerSweep(
     async run(signal) {
       while (!signal.aborted) {
         if (options.mayAct()) await sweep(signal);
-        await pause(options.intervalMs, signal);
+        await sleepUnlessAborted(options.intervalMs, signal);
       }
     },
   };

@@ -2,17 +2,17 @@ import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract-updates.js';
-import { endOnPlan, holds } from '../lock/plan-state.js';
+import { recordEndOnPlan, isPlanLockHeldBy } from '../lock/plan-state.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
-import { fieldsOfRun } from '../log-fields.js';
+import { planRunLogFields } from '../log-fields.js';
 import type { CachedExecution } from '../types.js';
-import { letGo } from './finalizer.js';
+import { releaseFinishedExecution } from './finalizer.js';
 import { NotRecordedError } from './mirror-deps.js';
 import type { MirrorDeps } from './mirror-deps.js';
 import { projectRun } from './project-run.js';
 import { applyFinish } from './projection.js';
 import { applyRevertToTarget } from './revert-end.js';
-import { unconfirmedPlaces } from './stop-unconfirmed.js';
+import { listUnconfirmedLocations } from './stop-unconfirmed.js';
 
 /**
  * Records the end of a run: first on the plan, then on the target of a revert, then on the execution itself, so that a
@@ -22,13 +22,13 @@ import { unconfirmedPlaces } from './stop-unconfirmed.js';
 export async function finishRun(deps: MirrorDeps, update: FinishUpdate): Promise<void> {
   const { caches, mutex, writer } = deps;
   const { run } = update;
-  const found = await executionOf(deps, run);
+  const found = await findExecution(deps, run);
   if (isUnrecorded(found)) {
     throw new NotRecordedError(`the start of run ${run.namespace}/${run.name} is not recorded yet`);
   }
   // The end was already recorded, on the target too. The execution may still hold the plan lock if it was ended while
   // its run was starting.
-  const isOver = isTerminalExecution(found?.status?.phase);
+  const hasEnded = isTerminalExecution(found?.status?.phase);
   const ref = { namespace: run.plan.namespace, name: run.plan.name, uid: run.plan.uid };
   const identity = identityOfRun(run);
   await mutex.run(`DRPlan ${ref.namespace}/${ref.name}`, () =>
@@ -37,18 +37,18 @@ export async function finishRun(deps: MirrorDeps, update: FinishUpdate): Promise
       caches.plans,
       ref,
       ({ status }) =>
-        isOver && !holds(status?.currentExecution, identity)
+        hasEnded && !isPlanLockHeldBy(status?.currentExecution, identity)
           ? undefined
-          : endOnPlan(status, identity, update),
+          : recordEndOnPlan(status, identity, update),
       { confirm: true },
     ),
   );
-  if (!isOver) await tellTarget(deps, update);
+  if (!hasEnded) await recordRevertOnTarget(deps, update);
   const result = await projectRun(deps, run, (status) => applyFinish(status, update));
   if (result.kind === 'gone') return;
-  await release(deps, update, result.object);
+  await releaseFinalizers(deps, update, result.object);
   if (result.kind !== 'written') return;
-  deps.log.info({ ...fieldsOfRun(run), phase: update.phase, reason: update.reason }, 'run ended');
+  deps.log.info({ ...planRunLogFields(run), phase: update.phase, reason: update.reason }, 'run ended');
   deps.events.record(result.object, {
     type: update.phase === 'Failed' ? 'Warning' : 'Normal',
     reason: `${run.operation === 'Revert' ? 'Revert' : 'Execution'}${update.phase}`,
@@ -58,12 +58,12 @@ export async function finishRun(deps: MirrorDeps, update: FinishUpdate): Promise
 }
 
 /** Records in the status of a revert's target what has been undone. */
-async function tellTarget({ caches, writer }: MirrorDeps, update: FinishUpdate): Promise<void> {
+async function recordRevertOnTarget({ caches, writer }: MirrorDeps, update: FinishUpdate): Promise<void> {
   const { run } = update;
   if (run.operation !== 'Revert' || run.target === undefined) return;
   const target = { namespace: run.namespace, name: run.target.name, uid: run.target.uid };
   const known = caches.executions.get(run.namespace, run.name)?.status ?? {};
-  const unconfirmed = unconfirmedPlaces((applyFinish(known, update) ?? known).stageStatuses ?? []);
+  const unconfirmed = listUnconfirmedLocations((applyFinish(known, update) ?? known).stageStatuses ?? []);
   await writer.status(
     caches.executions,
     target,
@@ -81,16 +81,21 @@ async function tellTarget({ caches, writer }: MirrorDeps, update: FinishUpdate):
  * Removes the finalizers of a finished execution and, for a revert, of its target. If this is interrupted, the
  * finalizer sweep completes it.
  */
-async function release(deps: MirrorDeps, { run }: FinishUpdate, execution: CachedExecution): Promise<void> {
-  await letGo(deps, execution);
+async function releaseFinalizers(
+  deps: MirrorDeps,
+  { run }: FinishUpdate,
+  execution: CachedExecution,
+): Promise<void> {
+  await releaseFinishedExecution(deps, execution);
   const { target, namespace } = run;
   if (run.operation !== 'Revert' || target === undefined) return;
   const found = deps.caches.executions.get(namespace, target.name);
-  if (found !== undefined && found.metadata.uid === target.uid) await letGo(deps, found, { after: run.uid });
+  if (found !== undefined && found.metadata.uid === target.uid)
+    await releaseFinishedExecution(deps, found, { after: run.uid });
 }
 
 /** Returns the execution of a run, or undefined if it was deleted. */
-async function executionOf(
+async function findExecution(
   { caches, kube }: Pick<MirrorDeps, 'caches' | 'kube'>,
   { namespace, name, uid }: RunIdentity,
 ): Promise<CachedExecution | undefined> {

@@ -4,57 +4,60 @@ import { findCondition } from '../../core/conditions.js';
 import { refOf } from '../../core/object-ref.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { setProgressing } from './progressing.js';
-import { followReset } from './reset.js';
-import { ENDS_WITH_LOOK, lookAtRun } from './standstill.js';
-import { fieldsOf } from '../log-fields.js';
+import { applyRunReset } from './reset.js';
+import { REASONS_CLEARED_BY_POLL, diagnoseOpenRun } from './standstill.js';
+import { executionLogFields } from '../log-fields.js';
 
 /** Interval between progress queries to a reset run, until a worker responds. */
-const RESET_LOOK_MS = 5_000;
+const RESET_POLL_MS = 5_000;
 /** A live worker responds to a query within this time. */
-const ANSWER_MS = 3_000;
+const QUERY_TIMEOUT_MS = 3_000;
 
 /**
  * Updates status from Temporal's description of an open run: the run was reset, is stalled, or is progressing again.
  *
  * @returns the requeue delay in milliseconds, if it is shorter than the default
  */
-export async function followRun(
+export async function reconcileOpenRun(
   deps: Pick<DrDeps, 'caches' | 'log' | 'runs' | 'settings' | 'writer'>,
   execution: CachedExecution,
   run: RunDescription,
 ): Promise<number | undefined> {
   const { caches, runs, writer } = deps;
-  const isAnswered = async (): Promise<boolean> =>
-    (await runs.progress(run.workflowId, { timeoutMs: ANSWER_MS })) !== undefined;
+  const doesWorkerRespond = async (): Promise<boolean> =>
+    (await runs.progress(run.workflowId, { timeoutMs: QUERY_TIMEOUT_MS })) !== undefined;
   const { status } = execution;
   const progressing = findCondition(status?.conditions, 'Progressing');
   if (status?.temporal !== undefined && status.temporal.runId !== run.runId) {
     const progress = await runs.progress(run.workflowId);
     // Without a worker, the point that the run was reset to is unknown.
-    if (progress === undefined) return RESET_LOOK_MS;
+    if (progress === undefined) return RESET_POLL_MS;
     await writer.status(caches.executions, refOf(execution), ({ status: known }) =>
       known?.temporal === undefined || isTerminalExecution(known.phase)
         ? undefined
-        : followReset(known, run.runId, progress),
+        : applyRunReset(known, run.runId, progress),
     );
-    deps.log.warn({ ...fieldsOf(execution), runId: run.runId }, 'run was reset; following the new one');
+    deps.log.warn(
+      { ...executionLogFields(execution), runId: run.runId },
+      'run was reset; following the new one',
+    );
   }
   const { taskWaitMs } = deps.settings;
-  const look = await lookAtRun(run, isAnswered, { now: Date.now(), taskWaitMs });
-  switch (look.kind) {
+  const diagnosis = await diagnoseOpenRun(run, doesWorkerRespond, { now: Date.now(), taskWaitMs });
+  switch (diagnosis.kind) {
     case 'stands': {
-      const { reason, message } = look.standstill;
+      const { reason, message } = diagnosis.stall;
       if (progressing?.reason !== reason || progressing.message !== message)
         await setProgressing(deps, execution, { status: 'False', reason, message });
       return undefined;
     }
     case 'moves':
-      if (ENDS_WITH_LOOK.has(progressing?.reason ?? ''))
+      if (REASONS_CLEARED_BY_POLL.has(progressing?.reason ?? ''))
         await setProgressing(deps, execution, {
           status: 'True',
           reason: 'Running',
           message: 'the run is progressing',
         });
-      return look.againMs;
+      return diagnosis.againMs;
   }
 }

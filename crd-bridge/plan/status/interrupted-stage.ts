@@ -3,31 +3,31 @@ import { isTerminalItem } from '../../../api/core/phase.js';
 import { closeStage } from '../../../api/plan/progress.js';
 import type { ActionStatus, StageStatus } from '../../../api/plan/types.js';
 import type { ActionOutcome } from '../../../workflows/plan/contract-tasks.js';
-import type { Settled, StageUpdate } from '../../../workflows/plan/contract-updates.js';
+import type { SettledAction, StageUpdate } from '../../../workflows/plan/contract-updates.js';
 
 /**
  * Closes the details that an externally ended stage last reported. An action that started but was not reported may
  * still have taken effect. An action whose result is in the history gets that result.
  */
-export function interrupt(
+export function closeInterruptedStage(
   known: StageStatus | undefined,
-  { status: said, begun = [], ended = [], settled = [] }: StageUpdate,
+  { status: reported, begun = [], ended = [], settled = [] }: StageUpdate,
   now: string,
 ): StageStatus {
-  const message = said.message ?? 'the stage was ended externally';
-  const at = said.completionTime ?? now;
-  const told = withEnds(withBegun(known ?? said, begun), ended, at);
-  const found = withSettled(told, settled, { at, message });
+  const message = reported.message ?? 'the stage was ended externally';
+  const at = reported.completionTime ?? now;
+  const withHistory = withRecordedResults(markStartedActions(known ?? reported, begun), ended, at);
+  const found = withSettled(withHistory, settled, { at, message });
   const closed = closeStage(found, {
     at,
     running: { reason: 'Interrupted', message },
     pending: { reason: 'Interrupted', message },
   });
-  return { ...said, ...(closed.workflowExecutions && { workflowExecutions: closed.workflowExecutions }) };
+  return { ...reported, ...(closed.workflowExecutions && { workflowExecutions: closed.workflowExecutions }) };
 }
 
-function withBegun(stage: StageStatus, begun: NonNullable<StageUpdate['begun']>): StageStatus {
-  const isBegun = (workflow: number, action: number): boolean =>
+function markStartedActions(stage: StageStatus, begun: NonNullable<StageUpdate['begun']>): StageStatus {
+  const hasStarted = (workflow: number, action: number): boolean =>
     begun.some((at) => at.workflow === workflow && at.action === action);
   return {
     ...stage,
@@ -36,7 +36,7 @@ function withBegun(stage: StageStatus, begun: NonNullable<StageUpdate['begun']>)
         ...workflow,
         ...(workflow.phase === 'Pending' && begun.some((at) => at.workflow === w) && { phase: 'Running' }),
         actionStatuses: workflow.actionStatuses?.map((action, a) =>
-          action.phase === 'Pending' && isBegun(w, a) ? { ...action, phase: 'Running' as const } : action,
+          action.phase === 'Pending' && hasStarted(w, a) ? { ...action, phase: 'Running' as const } : action,
         ),
       })),
     }),
@@ -44,8 +44,8 @@ function withBegun(stage: StageStatus, begun: NonNullable<StageUpdate['begun']>)
 }
 
 /** Adds the action results that the stage received but could no longer report. */
-const withEnds = (stage: StageStatus, ended: readonly Settled[], at: string): StageStatus =>
-  withOutcomes(stage, ended, (action, outcome) => close(action, outcome, at));
+const withRecordedResults = (stage: StageStatus, ended: readonly SettledAction[], at: string): StageStatus =>
+  withOutcomes(stage, ended, (action, outcome) => closeAction(action, outcome, at));
 
 /**
  * Adds the outcomes that were settled after the stage had ended. A failure means that the action's own result was never
@@ -53,11 +53,11 @@ const withEnds = (stage: StageStatus, ended: readonly Settled[], at: string): St
  */
 const withSettled = (
   stage: StageStatus,
-  settled: readonly Settled[],
+  settled: readonly SettledAction[],
   { at, message }: { at: string; message: string },
 ): StageStatus =>
   withOutcomes(stage, settled, (action, outcome) => {
-    const closed = close(action, outcome, at);
+    const closed = closeAction(action, outcome, at);
     return outcome.phase === 'Failed'
       ? { ...closed, reason: 'Interrupted', message: `${message}; ${outcome.message}` }
       : closed;
@@ -66,7 +66,7 @@ const withSettled = (
 /** An action that has already reported its result keeps it. */
 function withOutcomes(
   stage: StageStatus,
-  found: readonly Settled[],
+  found: readonly SettledAction[],
   end: (action: ActionStatus, outcome: ActionOutcome) => ActionStatus,
 ): StageStatus {
   if (found.length === 0) return stage;
@@ -86,7 +86,7 @@ function withOutcomes(
   };
 }
 
-function close(action: ActionStatus, outcome: ActionOutcome, at: string): ActionStatus {
+function closeAction(action: ActionStatus, outcome: ActionOutcome, at: string): ActionStatus {
   const { phase, round } = outcome;
   const end = {
     phase,

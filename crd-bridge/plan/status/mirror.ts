@@ -5,7 +5,7 @@ import type { MirrorPace } from '../../../workflows/core/contract.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate, MirrorUpdate } from '../../../workflows/plan/contract-updates.js';
-import { createBatches } from '../../core/batches.js';
+import { createWriteBatcher } from '../../core/batches.js';
 import { finishRun } from './finish-run.js';
 import type { MirrorDeps } from './mirror-deps.js';
 import { projectRun } from './project-run.js';
@@ -22,22 +22,22 @@ export interface PlanMirror {
  * Creates the mirror that writes run updates to status. Both methods are idempotent and never fail a run: an execution
  * that is deleted, has another UID or has ended counts as success, and Temporal retries all other errors.
  */
-export function createMirror(deps: MirrorDeps): PlanMirror {
+export function createPlanMirror(deps: MirrorDeps): PlanMirror {
   const { mutex } = deps;
-  const batch = createBatches<MirrorUpdate>({ mutex, write: (updates) => write(deps, updates) });
+  const batch = createWriteBatcher<MirrorUpdate>({ mutex, write: (updates) => writeUpdates(deps, updates) });
   return {
-    async mirror(said) {
-      await batch(executionKey(said.run), await withBegun(deps, said));
+    async mirror(update) {
+      await batch(executionMutexKey(update.run), await addInterruptedActions(deps, update));
       return deps.pace();
     },
     async finish(update) {
-      const known = await withBegun(deps, update);
-      await mutex.run(executionKey(update.run), () => finishRun(deps, known));
+      const known = await addInterruptedActions(deps, update);
+      await mutex.run(executionMutexKey(update.run), () => finishRun(deps, known));
     },
   };
 }
 
-async function write(deps: MirrorDeps, updates: readonly MirrorUpdate[]): Promise<void> {
+async function writeUpdates(deps: MirrorDeps, updates: readonly MirrorUpdate[]): Promise<void> {
   const [first] = updates;
   if (first === undefined) return;
   const { run } = first;
@@ -64,28 +64,30 @@ async function write(deps: MirrorDeps, updates: readonly MirrorUpdate[]): Promis
  * An externally ended stage cannot report which actions it started and how they ended, so this reads them from its
  * history.
  */
-async function withBegun<T extends MirrorUpdate | FinishUpdate>(
+async function addInterruptedActions<T extends MirrorUpdate | FinishUpdate>(
   { runs }: Pick<MirrorDeps, 'runs'>,
   update: T,
 ): Promise<T> {
   if (update.stages.every(({ interrupted }) => interrupted !== true)) return update;
   const { run } = update;
   const runId = runWorkflowId(run);
-  const told = async (id: string): Promise<object> => {
+  const readStageHistory = async (id: string): Promise<object> => {
     const child = await runs.describeChild({ workflowId: runId }, id);
-    return child === undefined ? {} : runs.told(child);
+    return child === undefined ? {} : runs.readStageActions(child);
   };
   const idOf = run.operation === 'Revert' ? rollbackWorkflowId : stageWorkflowId;
   const stages = await Promise.all(
     update.stages.map(async (stage) =>
-      stage.interrupted === true ? { ...stage, ...(await told(idOf(runId, stage.index))) } : stage,
+      stage.interrupted === true
+        ? { ...stage, ...(await readStageHistory(idOf(runId, stage.index))) }
+        : stage,
     ),
   );
   return { ...update, stages };
 }
 
 /** Returns the key of an execution in the mutex and the queue. */
-export const executionKey = (run: { namespace: string; name: string }): string =>
+export const executionMutexKey = (run: { namespace: string; name: string }): string =>
   `DRPlanExecution ${run.namespace}/${run.name}`;
 
 const objectOf = (run: RunIdentity): Pick<DRPlanExecution, 'apiVersion' | 'kind' | 'metadata'> => ({

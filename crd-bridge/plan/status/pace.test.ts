@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import type { Change } from '../../../kube/informer.js';
-import { createPace } from './pace.js';
+import { createMirrorPace } from './pace.js';
 import type { CachedExecution } from '../types.js';
 
 function pace() {
   let handler: (change: Change<CachedExecution>) => void = () => undefined;
-  const now = createPace(
+  const now = createMirrorPace(
     { onChange: (given) => void (handler = given) },
     { beginMs: 1000, stepsPerSecond: 25 },
   );

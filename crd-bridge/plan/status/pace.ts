@@ -4,15 +4,15 @@ import type { MirrorPace } from '../../../workflows/core/contract.js';
 import type { CachedExecution } from '../types.js';
 
 /** Maximum delay before a run's progress is written, regardless of the number of active runs. */
-const MAX_MS = 5_000;
+const MAX_DELAY_MS = 5_000;
 /** Below this number of active runs, every change is mirrored immediately. */
 const UNTHROTTLED_RUNS = 30;
 /**
  * Up to this number of active runs, a run reports its first change almost immediately, because a user may be watching.
  */
-const FEW = 10;
+const FEW_RUNS = 10;
 /** A run that ends within this time needs no extra mirror step, and the delay is too short to notice. */
-const FEW_BEGIN_MS = 400;
+const FEW_RUNS_BEGIN_MS = 400;
 
 /** Settings for throttling status updates. */
 export interface PaceSettings {
@@ -26,7 +26,7 @@ export interface PaceSettings {
  * Computes how often runs may report progress, based on the number of active runs. One mirror step costs Temporal, the
  * bridge and the API server about 40 ms of CPU in total, which a burst of runs needs for its own work.
  */
-export function createPace(
+export function createMirrorPace(
   executions: Pick<Informer<CachedExecution>, 'onChange'>,
   settings: PaceSettings,
 ): () => MirrorPace {
@@ -40,10 +40,11 @@ export function createPace(
   });
   return () => {
     const share = Math.max(0, live.size - UNTHROTTLED_RUNS) / settings.stepsPerSecond;
-    const intervalMs = Math.min(Math.round(share * 1000), MAX_MS);
-    if (live.size <= FEW) return { beginMs: Math.min(settings.beginMs, FEW_BEGIN_MS), intervalMs: 0 };
+    const intervalMs = Math.min(Math.round(share * 1000), MAX_DELAY_MS);
+    if (live.size <= FEW_RUNS)
+      return { beginMs: Math.min(settings.beginMs, FEW_RUNS_BEGIN_MS), intervalMs: 0 };
     return {
-      beginMs: Math.max(settings.beginMs, Math.min(settings.beginMs + intervalMs, MAX_MS)),
+      beginMs: Math.max(settings.beginMs, Math.min(settings.beginMs + intervalMs, MAX_DELAY_MS)),
       intervalMs,
     };
   };

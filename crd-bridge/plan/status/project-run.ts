@@ -6,8 +6,8 @@ import type { CachedExecution } from '../types.js';
 import { NotRecordedError } from './mirror-deps.js';
 import type { MirrorDeps } from './mirror-deps.js';
 import { smallestStatus } from './size-guard.js';
-import { newlyUnconfirmed, STOP_UNCONFIRMED } from './stop-unconfirmed.js';
-import { tellFailures } from './tell-failures.js';
+import { findChangedStopUnconfirmed, STOP_UNCONFIRMED } from './stop-unconfirmed.js';
+import { recordActionFailureEvents } from './tell-failures.js';
 
 /** Writes a projection of the execution's status and records events for failed actions. */
 export async function projectRun(
@@ -32,8 +32,8 @@ export async function projectRun(
     { smaller: smallestStatus },
   );
   if (result.kind === 'written') {
-    tellFailures(events, result.object, { before, after: result.object.status });
-    const unconfirmed = newlyUnconfirmed(before, result.object.status ?? {});
+    recordActionFailureEvents(events, result.object, { before, after: result.object.status });
+    const unconfirmed = findChangedStopUnconfirmed(before, result.object.status ?? {});
     if (unconfirmed !== undefined) {
       events.record(result.object, {
         type: 'Warning',

@@ -8,7 +8,7 @@ import { findCondition } from '../../core/conditions.js';
 import {
   applyFinish,
   applyMirror,
-  newFailures,
+  findNewFailures,
   refusedStatus,
   startedStatus,
   waitingStatus,
@@ -163,10 +163,10 @@ describe('mirrored progress', () => {
     status =
       applyMirror(status, mirror({ from: 0, sequence: 3, stages: [{ index: 0, status: detail }] }), t(1)) ??
       status;
-    const said = { ...stage('a', 'Failed', []), reason: 'StageTerminated', message: 'killed' };
+    const reported = { ...stage('a', 'Failed', []), reason: 'StageTerminated', message: 'killed' };
     const after = applyMirror(
       status,
-      mirror({ stages: [{ index: 0, status: said, interrupted: true }] }),
+      mirror({ stages: [{ index: 0, status: reported, interrupted: true }] }),
       t(2),
     );
     expect(after?.stageStatuses?.[0]).toMatchObject({
@@ -188,9 +188,9 @@ describe('mirrored progress', () => {
   it('treats actions that an externally ended stage started but never reported as started', () => {
     const detail = stage('a', 'Pending', [{ phase: 'Pending' }, { phase: 'Pending' }, { phase: 'Pending' }]);
     const status = started(detail);
-    const said = { ...stage('a', 'Failed', []), reason: 'StageTerminated', message: 'killed' };
+    const reported = { ...stage('a', 'Failed', []), reason: 'StageTerminated', message: 'killed' };
     const begun = [0, 1].map((action) => ({ workflow: 0, action }));
-    const stages = [{ index: 0, status: said, interrupted: true as const, begun }];
+    const stages = [{ index: 0, status: reported, interrupted: true as const, begun }];
     for (const after of [
       applyMirror(status, mirror({ stages }), t(2)),
       applyFinish(status, finish({ stages, phase: 'Failed' })),
@@ -212,7 +212,7 @@ describe('mirrored progress', () => {
       { phase: 'Pending' },
       { phase: 'Succeeded' },
     ]);
-    const said = { ...stage('a', 'Failed', []), reason: 'StageTerminated', message: 'killed' };
+    const reported = { ...stage('a', 'Failed', []), reason: 'StageTerminated', message: 'killed' };
     const counts = { round: 0, retryCount: 0 };
     const failed = {
       phase: 'Failed',
@@ -227,7 +227,7 @@ describe('mirrored progress', () => {
       outcome: action === 0 ? { phase: 'Succeeded' as const, outputs: { created: [] }, ...counts } : failed,
     }));
     const begun = [0, 1, 2].map((action) => ({ workflow: 0, action }));
-    const stages = [{ index: 0, status: said, interrupted: true as const, begun, ended }];
+    const stages = [{ index: 0, status: reported, interrupted: true as const, begun, ended }];
     const after = applyFinish(started(detail), finish({ stages, phase: 'Failed' }));
     expect(after?.stageStatuses?.[0]?.workflowExecutions?.[0]).toMatchObject({
       phase: 'Failed',
@@ -247,7 +247,7 @@ describe('mirrored progress', () => {
       { phase: 'Pending' },
       { phase: 'Pending' },
     ]);
-    const said = { ...stage('a', 'Failed', []), reason: 'StageTerminated', message: 'killed' };
+    const reported = { ...stage('a', 'Failed', []), reason: 'StageTerminated', message: 'killed' };
     const none = { phase: 'Failed', reason: 'Test', message: 'stopped', effect: 'None' } as const;
     const counts = { round: 1, retryCount: 0 };
     const settled = [0, 1, 2, 3].map((action) => ({
@@ -259,7 +259,7 @@ describe('mirrored progress', () => {
           : { ...none, ...counts },
     }));
     const begun = [{ workflow: 0, action: 3 }];
-    const stages = [{ index: 0, status: said, interrupted: true as const, begun, settled }];
+    const stages = [{ index: 0, status: reported, interrupted: true as const, begun, settled }];
     const after = applyMirror(started(detail), mirror({ stages }), t(2));
     expect(after?.stageStatuses?.[0]?.workflowExecutions?.[0]).toMatchObject({
       phase: 'Failed',
@@ -283,7 +283,7 @@ describe('mirrored progress', () => {
 
   it('reports when a stage pauses and resumes', () => {
     let status = started(stage('a', 'Running'), stage('b', 'Running'));
-    const say = (from: number, sequence: number, paused?: MirrorUpdate['paused']): void => {
+    const report = (from: number, sequence: number, paused?: MirrorUpdate['paused']): void => {
       const name = from === 0 ? 'a' : 'b';
       status =
         applyMirror(
@@ -298,11 +298,11 @@ describe('mirrored progress', () => {
         ) ?? status;
     };
     const progressing = () => findCondition(status.conditions, 'Progressing');
-    say(0, 1, { stage: 'a', message: 'no', reminder: 0 });
+    report(0, 1, { stage: 'a', message: 'no', reminder: 0 });
     expect(progressing()).toMatchObject({ status: 'False', reason: 'Paused' });
-    say(1, 1);
+    report(1, 1);
     expect(progressing()).toMatchObject({ reason: 'Paused' });
-    say(0, 2);
+    report(0, 2);
     expect(progressing()).toMatchObject({ status: 'True', reason: 'Running' });
   });
 
@@ -492,9 +492,9 @@ describe('failed actions', () => {
     const failed = (round: number) => ({
       stageStatuses: [stage('a', 'Running', [{ phase: 'Failed', round }])],
     });
-    const first = newFailures({ stageStatuses: [stage('a', 'Running')] }, failed(0));
+    const first = findNewFailures({ stageStatuses: [stage('a', 'Running')] }, failed(0));
     expect(first).toMatchObject([{ stage: 'a', workflow: 'w', key: '0/0/0/0' }]);
-    expect(newFailures(failed(0), failed(0))).toEqual([]);
-    expect(newFailures(failed(0), failed(1))).toMatchObject([{ key: '0/0/0/1' }]);
+    expect(findNewFailures(failed(0), failed(0))).toEqual([]);
+    expect(findNewFailures(failed(0), failed(1))).toMatchObject([{ key: '0/0/0/1' }]);
   });
 });

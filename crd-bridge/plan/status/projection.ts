@@ -4,7 +4,7 @@
  */
 import { isTerminalExecution, isTerminalItem } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
-import { between, closeStage, summarize } from '../../../api/plan/progress.js';
+import { formatElapsed, closeStage, summarizeStages } from '../../../api/plan/progress.js';
 import type {
   ActionStatus,
   DRPlanExecutionStatus,
@@ -21,11 +21,11 @@ import type {
 } from '../../../workflows/plan/contract-updates.js';
 import { findCondition, setCondition } from '../../core/conditions.js';
 import type { ConditionUpdate } from '../../core/conditions.js';
-import { interrupt } from './interrupted-stage.js';
-import { alsoRuns, fullyReverted } from './revert-end.js';
+import { closeInterruptedStage } from './interrupted-stage.js';
+import { formatUnconfirmedSuffix, buildFullyRevertedCondition } from './revert-end.js';
 import { fitStatus } from './size-guard.js';
-import { ENDS_WITH_NEWS } from './standstill.js';
-import { stopUnconfirmed, unconfirmedPlaces } from './stop-unconfirmed.js';
+import { REASONS_CLEARED_BY_UPDATE } from './standstill.js';
+import { buildStopUnconfirmedCondition, listUnconfirmedLocations } from './stop-unconfirmed.js';
 
 function withConditions(
   status: DRPlanExecutionStatus,
@@ -84,7 +84,7 @@ export function startedStatus(
       phase: 'Running',
       startTime,
       stageStatuses: stages,
-      summary: summarize(stages),
+      summary: summarizeStages(stages),
       ...(input.generation !== undefined && { observedGeneration: input.generation }),
       temporal,
       snapshotRef: { name: run.snapshot.name, digest: run.snapshot.digest },
@@ -147,10 +147,10 @@ function endedStatus(status: DRPlanExecutionStatus, ending: Ending): DRPlanExecu
       phase,
       reason,
       message,
-      ...(startTime !== undefined && { startTime, duration: between(startTime, completionTime) }),
+      ...(startTime !== undefined && { startTime, duration: formatElapsed(startTime, completionTime) }),
       completionTime,
       ...(status.stageStatuses !== undefined && { stageStatuses: stages }),
-      summary: summarize(stages),
+      summary: summarizeStages(stages),
     },
     [
       { type: 'Succeeded', status: succeeded ? 'True' : 'False', reason, message },
@@ -189,14 +189,14 @@ export function applyMirror(
   const next: DRPlanExecutionStatus = {
     ...status,
     stageStatuses,
-    summary: summarize(stageStatuses),
+    summary: summarizeStages(stageStatuses),
     ...(update.from === 'run' && { sequence: update.sequence }),
     ...(update.cancelRequest !== undefined && { cancelRequest: update.cancelRequest }),
     ...(update.message !== undefined && { message: update.message }),
   };
-  const unconfirmed = stopUnconfirmed(next, stageStatuses);
-  const told = unconfirmed === undefined ? next : withConditions(next, [unconfirmed], now);
-  return fitStatus(mirrorConditions(told, update, now));
+  const unconfirmed = buildStopUnconfirmedCondition(next, stageStatuses);
+  const withUnconfirmed = unconfirmed === undefined ? next : withConditions(next, [unconfirmed], now);
+  return fitStatus(mirrorConditions(withUnconfirmed, update, now));
 }
 
 function mirrorConditions(
@@ -219,12 +219,12 @@ function mirrorConditions(
   }
   // A stage that sends an update is no longer waiting for a worker, nor for a user if it was the paused stage. The
   // paused stage is recognized by the `stage "NAME" ` prefix of the stored message.
-  const speaker = update.from === 'run' ? undefined : status.stageStatuses?.[update.from]?.name;
+  const source = update.from === 'run' ? undefined : status.stageStatuses?.[update.from]?.name;
   const resumed =
     (progressing?.reason === 'Paused' &&
-      speaker !== undefined &&
-      progressing.message.startsWith(`stage "${speaker}" `)) ||
-    ENDS_WITH_NEWS.has(progressing?.reason ?? '');
+      source !== undefined &&
+      progressing.message.startsWith(`stage "${source}" `)) ||
+    REASONS_CLEARED_BY_UPDATE.has(progressing?.reason ?? '');
   if (!resumed) return status;
   return withConditions(
     status,
@@ -253,22 +253,22 @@ function mergeStages(
 function mergeStage(
   known: StageStatus | undefined,
   entry: StageUpdate,
-  speaker: Pick<MirrorUpdate, 'from' | 'sequence'>,
+  source: Pick<MirrorUpdate, 'from' | 'sequence'>,
   now: string,
 ): StageStatus | undefined {
   if (known !== undefined && isTerminalItem(known.phase)) return undefined;
-  const own = speaker.from === entry.index;
+  const own = source.from === entry.index;
   const sequence = known?.sequence ?? 0;
-  if (own && speaker.sequence <= sequence) return undefined;
+  if (own && source.sequence <= sequence) return undefined;
   // For a stage in progress, the run's report is older than the stage's own.
   if (!own && sequence > 0 && !isTerminalItem(entry.status.phase)) return undefined;
-  const numbered = own ? speaker.sequence : sequence;
-  const merged = detailOf(known, entry, now);
+  const numbered = own ? source.sequence : sequence;
+  const merged = mergeStageDetails(known, entry, now);
   return { ...merged, ...(numbered > 0 && { sequence: numbered }) };
 }
 
-function detailOf(known: StageStatus | undefined, entry: StageUpdate, now: string): StageStatus {
-  if (entry.interrupted === true) return interrupt(known, entry, now);
+function mergeStageDetails(known: StageStatus | undefined, entry: StageUpdate, now: string): StageStatus {
+  if (entry.interrupted === true) return closeInterruptedStage(known, entry, now);
   const workflows = known?.workflowExecutions;
   if (entry.told === true) return { ...entry.status, ...(workflows && { workflowExecutions: workflows }) };
   if (entry.changes === undefined) return entry.status;
@@ -324,16 +324,16 @@ export function applyFinish(
     },
   );
   const conditions: Omit<ConditionUpdate, 'observedGeneration'>[] = [];
-  const unconfirmed = stopUnconfirmed(ended, stages, update.rolledBack?.stopUnconfirmed);
+  const unconfirmed = buildStopUnconfirmedCondition(ended, stages, update.rolledBack?.stopUnconfirmed);
   if (unconfirmed !== undefined) conditions.push(unconfirmed);
-  if (revert) conditions.push(fullyReverted(update, unconfirmedPlaces(stages)));
+  if (revert) conditions.push(buildFullyRevertedCondition(update, listUnconfirmedLocations(stages)));
   if (update.rolledBack !== undefined) {
     const { complete, message } = update.rolledBack;
     conditions.push({
       type: 'RolledBack',
       status: complete ? 'True' : 'False',
       reason: complete ? 'RolledBack' : 'RollbackIncomplete',
-      message: `${message}${complete ? alsoRuns(update.rolledBack.stopUnconfirmed ?? []) : ''}`,
+      message: `${message}${complete ? formatUnconfirmedSuffix(update.rolledBack.stopUnconfirmed ?? []) : ''}`,
     });
   }
   return fitStatus(withConditions(ended, conditions, update.completionTime));
@@ -364,7 +364,7 @@ export interface FailedAction {
 }
 
 /** Returns the actions that failed between two versions of a status. */
-export function newFailures(
+export function findNewFailures(
   before: DRPlanExecutionStatus | undefined,
   after: DRPlanExecutionStatus,
 ): FailedAction[] {
@@ -374,8 +374,9 @@ export function newFailures(
     if (old === stage) return;
     stage.workflowExecutions?.forEach((workflow, w) => {
       workflow.actionStatuses?.forEach((action, a) => {
-        const was = old?.workflowExecutions?.[w]?.actionStatuses?.[a];
-        if (action.phase !== 'Failed' || (was?.phase === 'Failed' && was.round === action.round)) return;
+        const previous = old?.workflowExecutions?.[w]?.actionStatuses?.[a];
+        if (action.phase !== 'Failed' || (previous?.phase === 'Failed' && previous.round === action.round))
+          return;
         failures.push({
           key: `${positionOf({ stage: s, workflow: w, action: a })}/${action.round ?? 0}`,
           stage: stage.name,

@@ -1,5 +1,5 @@
 import { isTerminalItem } from '../../../api/core/phase.js';
-import { pendingAgain, summarize } from '../../../api/plan/progress.js';
+import { resetStageStatus, summarizeStages } from '../../../api/plan/progress.js';
 import type { DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
 import type { RunProgress } from '../../../workflows/plan/contract.js';
 
@@ -10,7 +10,7 @@ import type { RunProgress } from '../../../workflows/plan/contract.js';
  *
  * @param progress the progress that the new run reports
  */
-export function followReset(
+export function applyRunReset(
   status: DRPlanExecutionStatus,
   runId: string,
   progress: Pick<RunProgress, 'stages'>,
@@ -19,7 +19,7 @@ export function followReset(
   const stageStatuses = status.stageStatuses?.map((known, index): StageStatus => {
     const seen = progress.stages[index];
     if (seen !== undefined && !isTerminalItem(seen.phase) && isTerminalItem(known.phase))
-      return pendingAgain(known);
+      return resetStageStatus(known);
     const { sequence: _, ...rest } = known;
     return isTerminalItem(known.phase) ? known : rest;
   });
@@ -27,6 +27,6 @@ export function followReset(
     ...status,
     temporal: { ...status.temporal, runId },
     sequence: 0,
-    ...(stageStatuses !== undefined && { stageStatuses, summary: summarize(stageStatuses) }),
+    ...(stageStatuses !== undefined && { stageStatuses, summary: summarizeStages(stageStatuses) }),
   };
 }

@@ -11,7 +11,7 @@ import type { ConditionUpdate } from '../../core/conditions.js';
  * @param unconfirmed the locations where a removed workload may still be running. It counts as undone, and the message
  *   lists these locations.
  */
-export function fullyReverted(
+export function buildFullyRevertedCondition(
   update: Omit<RevertEnd, 'run'>,
   unconfirmed: readonly string[],
 ): Omit<ConditionUpdate, 'observedGeneration'> {
@@ -22,7 +22,7 @@ export function fullyReverted(
     status: complete ? 'True' : 'False',
     reason: complete ? 'FullyReverted' : 'NotFullyReverted',
     message: complete
-      ? `everything that the execution did was undone${alsoRuns(unconfirmed)}`
+      ? `everything that the execution did was undone${formatUnconfirmedSuffix(unconfirmed)}`
       : left.length > 0
         ? `not undone (stage/workflow/action): ${left.join(', ')}`
         : update.message,
@@ -30,10 +30,10 @@ export function fullyReverted(
 }
 
 /** Returns the suffix for an undo message that lists where removed workloads may still be running. */
-export const alsoRuns = (places: readonly string[]): string =>
-  places.length === 0
+export const formatUnconfirmedSuffix = (locations: readonly string[]): string =>
+  locations.length === 0
     ? ''
-    : `; removed workloads may still be running in ${places.map((place) => `"${place}"`).join(', ')} (condition StopUnconfirmed)`;
+    : `; removed workloads may still be running in ${locations.map((location) => `"${location}"`).join(', ')} (condition StopUnconfirmed)`;
 
 /** The parts of a revert's result that affect its target. */
 export interface RevertEnd extends Pick<
@@ -67,7 +67,7 @@ export function applyRevertToTarget(
     conditions: setCondition(
       target.conditions,
       {
-        ...fullyReverted(update, unconfirmed),
+        ...buildFullyRevertedCondition(update, unconfirmed),
         ...(observedGeneration !== undefined && { observedGeneration }),
       },
       update.completionTime,

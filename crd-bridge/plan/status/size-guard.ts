@@ -12,13 +12,13 @@ import type {
   StageStatus,
   WorkflowExecutionStatus,
 } from '../../../api/plan/types.js';
-import { originOf } from '../start/checks.js';
+import { findOriginalExecutionUid } from '../start/checks.js';
 
 /** A status above this size is reduced (S6.8). etcd accepts 1.5 MiB, including metadata. */
 export const MAX_STATUS_BYTES = 800 * 1024;
 /** Above this size even outputs are dropped, and a revert has to rediscover them. */
 export const MAX_STATUS_BYTES_WITH_OUTPUTS = 1024 * 1024;
-const SHORT_MESSAGE = 120;
+const SHORT_MESSAGE_LENGTH = 120;
 
 type Item = ActionStatus | ClusterActionStatus | WorkflowExecutionStatus | StageStatus;
 
@@ -39,7 +39,7 @@ interface Reduction {
 const REDUCTIONS: readonly Reduction[] = [
   { note: 'response bodies', limit: MAX_STATUS_BYTES, action: withoutBulk },
   { note: 'the ends of long messages', limit: MAX_STATUS_BYTES, item: withShortMessage },
-  { limit: MAX_STATUS_BYTES, item: without('duration', 'progress'), action: withoutRepeats },
+  { limit: MAX_STATUS_BYTES, item: without('duration', 'progress'), action: withoutRedundantFields },
   { note: 'all messages', limit: MAX_STATUS_BYTES, item: without('message') },
   { note: 'all outputs', limit: MAX_STATUS_BYTES_WITH_OUTPUTS, action: without('outputs') },
   { note: 'all reasons', limit: MAX_STATUS_BYTES_WITH_OUTPUTS, item: without('reason') },
@@ -70,7 +70,7 @@ export function smallestStatus(status: DRPlanExecutionStatus): DRPlanExecutionSt
 export function expandStages(execution: DRPlanExecution): StageStatus[] {
   const { metadata, status } = execution;
   const { name: executionName } = metadata;
-  const uid = originOf(execution) ?? metadata.uid ?? '';
+  const uid = findOriginalExecutionUid(execution) ?? metadata.uid ?? '';
   return mapActions(status?.stageStatuses ?? [], (action, at) => {
     if (action.outputs === undefined) return action;
     const { priorRef, created } = action.outputs;
@@ -162,13 +162,13 @@ function without(...fields: string[]): <T extends object>(item: T) => T {
 }
 
 /** The largest output fields of the action types that declare one. */
-const BULKS = Object.values<ActionDescriptor>(ACTIONS).flatMap(({ bulk }) =>
+const BULK_FIELDS = Object.values<ActionDescriptor>(ACTIONS).flatMap(({ bulk }) =>
   bulk === undefined ? [] : [bulk],
 );
 
 function withoutBulk(action: ActionStatus): ActionStatus {
   const outputs: Record<string, unknown> = { ...action.outputs };
-  const found = BULKS.filter(([name, field]) => {
+  const found = BULK_FIELDS.filter(([name, field]) => {
     const output = outputs[name];
     return isObject(output) && output[field] !== undefined;
   });
@@ -178,15 +178,15 @@ function withoutBulk(action: ActionStatus): ActionStatus {
 }
 
 function withShortMessage(item: Item): Item {
-  return item.message === undefined || item.message.length <= SHORT_MESSAGE
+  return item.message === undefined || item.message.length <= SHORT_MESSAGE_LENGTH
     ? item
-    : { ...item, message: `${item.message.slice(0, SHORT_MESSAGE - 1)}…` };
+    : { ...item, message: `${item.message.slice(0, SHORT_MESSAGE_LENGTH - 1)}…` };
 }
 
 /**
  * Drops zero counts, derivable names, and references that duplicate `created`, which is the field that an undo uses.
  */
-function withoutRepeats(full: ActionStatus): ActionStatus {
+function withoutRedundantFields(full: ActionStatus): ActionStatus {
   const action = full.retryCount === 0 ? without('retryCount')(full) : full;
   if (action.outputs === undefined) return action;
   const { priorRef, created } = action.outputs;

@@ -1,7 +1,7 @@
 /** Inspects the stages of an externally ended run. They are child workflows, and end some time after the run. */
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { StageStatus } from '../../../api/plan/types.js';
-import { undoneOf } from '../../../api/plan/undo/undo.js';
+import { listUndonePositions } from '../../../api/plan/undo/undo.js';
 import type { RunDescription, Runs } from '../../../client/runs/runs.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
 import type { Operation } from '../../../workflows/plan/contract.js';
@@ -12,7 +12,7 @@ export interface StageRuns {
   /** The stages that are still running. */
   open: RunDescription[];
   /** The stages that closed without a result and cannot report which actions they started. */
-  torn: TornStage[];
+  torn: InterruptedStage[];
   /** Final statuses of stages that have completed but are not yet shown as finished in status. */
   stages: StageUpdate[];
   /** For an Execute, the actions that a rollback within the run has undone. */
@@ -20,7 +20,7 @@ export interface StageRuns {
 }
 
 /** A stage workflow or rollback workflow that was ended externally. */
-export interface TornStage {
+export interface InterruptedStage {
   workflowId: string;
   runId: string;
   index: number;
@@ -42,14 +42,14 @@ export async function inspectStageRuns(
   const found: StageRuns = { open: [], torn: [], stages: [], undone: [] };
   const isRevert = run.operation === 'Revert';
 
-  async function look(
-    stage: Omit<TornStage, 'runId'>,
-    take: (state: RunDescription) => Promise<void>,
+  async function classify(
+    stage: Omit<InterruptedStage, 'runId'>,
+    onCompleted: (state: RunDescription) => Promise<void>,
   ): Promise<void> {
     const described = await runs.describeChild({ workflowId, runId }, stage.workflowId);
     if (described === undefined) return;
     if (described.state === 'Running') found.open.push(described);
-    else if (described.state === 'Completed') await take(described);
+    else if (described.state === 'Completed') await onCompleted(described);
     else found.torn.push({ ...stage, runId: described.runId });
   }
 
@@ -61,14 +61,14 @@ export async function inspectStageRuns(
     const own = { workflowId: stageWorkflowId(workflowId, index), index, isShown: true };
     const rollback = { workflowId: rollbackWorkflowId(workflowId, index), index, isShown: isRevert };
     if (isRevert) {
-      if (!isTerminalItem(status.phase)) await look(rollback, takeStatus);
+      if (!isTerminalItem(status.phase)) await classify(rollback, takeStatus);
       return;
     }
-    if (!isTerminalItem(status.phase)) await look(own, takeStatus);
+    if (!isTerminalItem(status.phase)) await classify(own, takeStatus);
     // A stage is only rolled back after it has ended.
     if (status.phase === 'Pending') return;
-    await look(rollback, async (stage) => {
-      found.undone.push(...undoneOf(index, (await runs.stageResult(stage)).status));
+    await classify(rollback, async (stage) => {
+      found.undone.push(...listUndonePositions(index, (await runs.stageResult(stage)).status));
     });
   }
 

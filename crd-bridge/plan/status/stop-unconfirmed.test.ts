@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
 import { setCondition } from '../../core/conditions.js';
-import { newlyUnconfirmed, stopUnconfirmed } from './stop-unconfirmed.js';
+import { findChangedStopUnconfirmed, buildStopUnconfirmedCondition } from './stop-unconfirmed.js';
 
 const stages = (...clusters: string[]): StageStatus[] => [
   {
@@ -22,8 +22,11 @@ const stages = (...clusters: string[]): StageStatus[] => [
 const now = '2026-01-01T00:00:00Z';
 
 /** Returns the status with the resulting condition applied. */
-function told(status: DRPlanExecutionStatus, ...args: [StageStatus[], string[]?]): DRPlanExecutionStatus {
-  const update = stopUnconfirmed(status, ...args);
+function withCondition(
+  status: DRPlanExecutionStatus,
+  ...args: [StageStatus[], string[]?]
+): DRPlanExecutionStatus {
+  const update = buildStopUnconfirmedCondition(status, ...args);
   return update === undefined
     ? status
     : { ...status, conditions: setCondition(status.conditions, update, now) };
@@ -31,7 +34,7 @@ function told(status: DRPlanExecutionStatus, ...args: [StageStatus[], string[]?]
 
 describe('StopUnconfirmed', () => {
   it('names the cluster, the action and the stage, and what to do', () => {
-    expect(stopUnconfirmed({}, stages('ns-b/site-b'))).toEqual({
+    expect(buildStopUnconfirmedCondition({}, stages('ns-b/site-b'))).toEqual({
       type: 'StopUnconfirmed',
       status: 'True',
       reason: 'ClusterDidNotConfirm',
@@ -41,18 +44,20 @@ describe('StopUnconfirmed', () => {
   });
 
   it('is absent if everything stopped', () => {
-    expect(stopUnconfirmed({}, stages())).toBeUndefined();
-    expect(newlyUnconfirmed(undefined, {})).toBeUndefined();
+    expect(buildStopUnconfirmedCondition({}, stages())).toBeUndefined();
+    expect(findChangedStopUnconfirmed(undefined, {})).toBeUndefined();
   });
 
   it('keeps every cluster that it ever listed, even if a later attempt omits it', () => {
-    const first = told({}, stages('ns-b/site-b'));
-    expect(stopUnconfirmed(first, stages())).toBeUndefined();
-    const second = told(first, stages('ns-b/site'), ['ns-c/site-c']);
+    const first = withCondition({}, stages('ns-b/site-b'));
+    expect(buildStopUnconfirmedCondition(first, stages())).toBeUndefined();
+    const second = withCondition(first, stages('ns-b/site'), ['ns-c/site-c']);
     expect(second.conditions?.[0]?.message).toMatch(
       /in "ns-b\/site-b" \(removed by action "move" in stage "switch"\), "ns-b\/site" \(.*\), "ns-c\/site-c" \(removed by the rollback\); make sure/,
     );
-    expect(newlyUnconfirmed(first, second)).toBe(second.conditions?.[0]);
-    expect(newlyUnconfirmed(second, told(second, stages('ns-b/site-b', 'ns-b/site')))).toBeUndefined();
+    expect(findChangedStopUnconfirmed(first, second)).toBe(second.conditions?.[0]);
+    expect(
+      findChangedStopUnconfirmed(second, withCondition(second, stages('ns-b/site-b', 'ns-b/site'))),
+    ).toBeUndefined();
   });
 });

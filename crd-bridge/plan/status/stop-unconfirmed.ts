@@ -16,7 +16,7 @@ export const STOP_UNCONFIRMED = 'StopUnconfirmed';
  *
  * @param alsoIn clusters in which a rollback within the run could not confirm the stop. No action status lists them.
  */
-export function stopUnconfirmed(
+export function buildStopUnconfirmedCondition(
   status: DRPlanExecutionStatus,
   stages: readonly StageStatus[],
   alsoIn: readonly string[] = [],
@@ -40,13 +40,13 @@ export function stopUnconfirmed(
   return {
     type: STOP_UNCONFIRMED,
     status: 'True',
-    reason: fresh.every(([place]) => IS_POD.test(place)) ? 'PodsDidNotEnd' : 'ClusterDidNotConfirm',
+    reason: fresh.every(([location]) => IS_POD.test(location)) ? 'PodsDidNotEnd' : 'ClusterDidNotConfirm',
     message: `${PREFIX}${[...(before === undefined ? [] : [before]), ...texts].join(', ')}${SUFFIX}`,
   };
 }
 
 /** Lists the distinct locations in which actions could not confirm a stop. */
-export const unconfirmedPlaces = (stages: readonly StageStatus[]): string[] => [
+export const listUnconfirmedLocations = (stages: readonly StageStatus[]): string[] => [
   ...new Set(
     stages.flatMap(({ workflowExecutions = [] }) =>
       workflowExecutions.flatMap(({ actionStatuses = [] }) =>
@@ -66,11 +66,11 @@ const isNamed = (condition: Condition | undefined, cluster: string): boolean =>
   condition?.message.includes(`"${cluster}"`) === true;
 
 /** Returns the condition if it is new or has changed between the two statuses. */
-export function newlyUnconfirmed(
+export function findChangedStopUnconfirmed(
   before: DRPlanExecutionStatus | undefined,
   after: DRPlanExecutionStatus,
 ): Condition | undefined {
   const now = findCondition(after.conditions, STOP_UNCONFIRMED);
-  const was = findCondition(before?.conditions, STOP_UNCONFIRMED);
-  return now !== undefined && now.message !== was?.message ? now : undefined;
+  const previous = findCondition(before?.conditions, STOP_UNCONFIRMED);
+  return now !== undefined && now.message !== previous?.message ? now : undefined;
 }

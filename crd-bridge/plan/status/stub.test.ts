@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { FINALIZERS } from '../../../api/core/group.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { trimExecution } from './stub.js';
-import type { KeptFor } from '../types.js';
+import type { RetentionReason } from '../types.js';
 
 const stages = [
   {
@@ -79,7 +79,7 @@ it('records that actions were undone', () => {
 
 describe('protection from automatic removal', () => {
   const apply = { operation: 'Apply', manager: 'flux', fieldsV1: {} };
-  it.each<[string, DRPlanExecution, KeptFor | undefined]>([
+  it.each<[string, DRPlanExecution, RetentionReason | undefined]>([
     [
       'does not apply to an execution that was simply created',
       execution('Failed', { managedFields: [{ operation: 'Update' }] }),

@@ -7,9 +7,9 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { ManagedFields } from '../../../kube/object.js';
 import { findCondition } from '../../core/conditions.js';
-import { trackingKey } from '../../core/foreign-marks.js';
+import { findGitOpsTrackingKey } from '../../core/foreign-marks.js';
 import { STOP_UNCONFIRMED } from './stop-unconfirmed.js';
-import type { CachedExecution, KeptFor } from '../types.js';
+import type { CachedExecution, RetentionReason } from '../types.js';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const KEPT_ANNOTATIONS: ReadonlySet<string> = new Set([
@@ -28,7 +28,7 @@ export function trimExecution(execution: CachedExecution): CachedExecution {
   const { managedFields: _, ...metadata } = execution.metadata;
   const { apiVersion, kind, spec, status } = execution;
   if (status === undefined || !isTerminalExecution(status.phase)) return { ...execution, metadata };
-  const kept = keptFor(execution, status);
+  const kept = findRetentionReason(execution, status);
   return {
     ...(apiVersion !== undefined && { apiVersion }),
     ...(kind !== undefined && { kind }),
@@ -88,12 +88,15 @@ function stubStatus({
   };
 }
 
-function keptFor({ metadata }: CachedExecution, status: DRPlanExecutionStatus): KeptFor | undefined {
+function findRetentionReason(
+  { metadata }: CachedExecution,
+  status: DRPlanExecutionStatus,
+): RetentionReason | undefined {
   if (findCondition(status.conditions, 'Finished')?.status !== 'True') return 'Foreign';
   if (findCondition(status.conditions, STOP_UNCONFIRMED)?.status === 'True') return 'StopUnconfirmed';
   const managers = (metadata.managedFields ?? []) as ManagedFields[];
   const isApplied =
     metadata.annotations?.[LAST_APPLIED] !== undefined ||
     managers.some(({ operation, subresource }) => operation === 'Apply' && (subresource ?? '') === '');
-  return isApplied || trackingKey(metadata) !== undefined ? 'Declared' : undefined;
+  return isApplied || findGitOpsTrackingKey(metadata) !== undefined ? 'Declared' : undefined;
 }

@@ -1,15 +1,15 @@
 import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { Cacheable } from '../../../kube/informer.js';
 import type { EventRecorder } from '../../core/events.js';
-import { newFailures } from './projection.js';
+import { findNewFailures } from './projection.js';
 
 /** Records an Event for each action that is failed in `after` but not in `before`. */
-export function tellFailures(
+export function recordActionFailureEvents(
   events: EventRecorder,
   execution: Cacheable,
   { before, after }: { before: DRPlanExecutionStatus | undefined; after: DRPlanExecutionStatus | undefined },
 ): void {
-  for (const { key, stage, workflow, action } of newFailures(before, after ?? {})) {
+  for (const { key, stage, workflow, action } of findNewFailures(before, after ?? {})) {
     events.record(execution, {
       type: 'Warning',
       reason: 'ActionFailed',

@@ -1,20 +1,20 @@
 import { ApplicationFailure } from '@temporalio/common';
 import type { BridgeActivities } from '../../../workflows/plan/contract-bridge.js';
-import type { BridgeVouching } from '../start/vouching.js';
+import type { CallerVerifier } from '../start/vouching.js';
 import type { DrDeps } from '../types.js';
 
 /** Creates the activity that a run calls to find the unfinished actions of one of its externally ended stages. */
-export function unfinishedActivity({
+export function createUnfinishedActivity({
   runs,
-  vouching,
+  verifier,
 }: {
   runs: DrDeps['runs'];
-  vouching: BridgeVouching;
+  verifier: CallerVerifier;
 }): Pick<BridgeActivities, 'unfinished'> {
   return {
     async unfinished({ workflowId, runId, run }) {
-      if (run !== undefined) await vouching.run(run);
-      if (!vouching.ownsStage(workflowId))
+      if (run !== undefined) await verifier.run(run);
+      if (!verifier.ownsStage(workflowId))
         throw ApplicationFailure.nonRetryable(
           `"${workflowId}" is not a stage of the calling workflow`,
           'NotSealed',

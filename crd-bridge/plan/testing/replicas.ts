@@ -11,28 +11,28 @@ import { sealedRun } from '../../../workflows/plan/sealed.js';
 import type { RunKind } from '../../core/kind.js';
 import { createMirrorEndpoint } from '../../core/mirror-endpoint.js';
 import { createKeyedMutex } from '../../core/mutex.js';
-import { createRunController } from '../../core/run-controller.js';
-import { createStartRoom } from '../../core/start-room.js';
+import { createRunReconciler } from '../../core/run-controller.js';
+import { createStartLimiter } from '../../core/start-room.js';
 import { createStatusWriter } from '../../core/status-writer.js';
 import { createExecutionKind } from '../kinds/dr-plan-execution.js';
 import { createPlanKind } from '../kinds/dr-plan.js';
 import { createWorkflowKind } from '../kinds/dr-workflow.js';
-import { createStarts } from '../start/starts.js';
+import { createExecutionStarts } from '../start/starts.js';
 import { createSnapshotStore } from '../start/snapshot-store.js';
-import { createBridgeVouching } from '../start/vouching.js';
-import { createMirror } from '../status/mirror.js';
-import { createMirrorRow } from '../status/mirror-row.js';
+import { createCallerVerifier } from '../start/vouching.js';
+import { createPlanMirror } from '../status/mirror.js';
+import { createPlanMirrorHandler } from '../status/mirror-row.js';
 import { trimExecution } from '../status/stub.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { NAMESPACE } from './world.js';
-import type { World } from './world.js';
+import type { PlanTestWorld } from './world.js';
 
 /** One replica. Its caches hold its own writes and whatever `sync` has loaded. By default they start up to date. */
-export interface Replica {
+export interface InMemoryReplica {
   deps: DrDeps;
   clock: { now: number };
   kind: RunKind<CachedExecution>;
-  mirror: FormerMirror;
+  mirror: LegacyMirror;
   /** Loads the current objects from the API server into the caches. */
   sync(): void;
   /** Reconciles the cached copy of the execution. */
@@ -42,23 +42,23 @@ export interface Replica {
 }
 
 /** Creates a replica. With `empty`, its caches start without the existing objects. */
-export function createReplica(
-  world: World,
+export function createInMemoryReplica(
+  world: PlanTestWorld,
   temporal: Partial<DrDeps['temporal']> = {},
   options: { empty?: boolean } = {},
-): Replica {
-  const deps = depsOf(world, temporal);
+): InMemoryReplica {
+  const deps = createDeps(world, temporal);
   const { caches } = deps;
-  const kind = createExecutionKind(deps, createStarts(deps));
+  const kind = createExecutionKind(deps, createExecutionStarts(deps));
   const clock = { now: Date.now() };
-  const controller = createRunController({
+  const controller = createRunReconciler({
     kind,
     runs: deps.runs,
     temporal: deps.temporal,
-    times: { silenceMs: 60_000, firstLookMs: 30_000, deleteWaitMs: 120_000 },
+    times: { silenceMs: 60_000, firstDescribeMs: 30_000, deleteWaitMs: 120_000 },
     log: deps.log,
-    onStart: ignore,
-    room: createStartRoom({ places: 1000, holdMs: 60_000, wake: ignore }),
+    onStart: noop,
+    limiter: createStartLimiter({ maxSlots: 1000, holdMs: 60_000, enqueue: noop }),
     now: () => clock.now,
   });
   const plans = createPlanKind(deps, createWorkflowKind(deps));
@@ -82,7 +82,7 @@ export function createReplica(
     deps,
     clock,
     kind,
-    mirror: speaksItself(deps),
+    mirror: createLegacyMirror(deps),
     sync,
     reconcile: () => controller.reconcile(cached()),
     reconcilePlan: () => {
@@ -96,9 +96,9 @@ export function createReplica(
 
 /** Shared by all replicas. */
 const SEAL_KEY = newSealKey(new Date());
-const ignore = (): void => undefined;
+const noop = (): void => undefined;
 
-function depsOf(world: World, temporal: Partial<DrDeps['temporal']>): DrDeps {
+function createDeps(world: PlanTestWorld, temporal: Partial<DrDeps['temporal']>): DrDeps {
   const { kube } = world;
   const where = { namespace: 'default', namespaceId: 'here', searchAttributes: false, ...temporal };
   const informer = { kube, apiVersion: API_VERSION };
@@ -106,15 +106,15 @@ function depsOf(world: World, temporal: Partial<DrDeps['temporal']>): DrDeps {
   return {
     pace: () => ({ beginMs: 0, intervalMs: 0 }),
     kube,
-    log: { debug: ignore, info: ignore, warn: ignore, error: ignore },
+    log: { debug: noop, info: noop, warn: noop, error: noop },
     tracing: NO_TRACING,
-    events: { record: ignore, flush: () => Promise.resolve() },
-    writer: createStatusWriter(kube, ignore),
+    events: { record: noop, flush: () => Promise.resolve() },
+    writer: createStatusWriter(kube, noop),
     mutex: createKeyedMutex(),
     // Each replica can be connected to a different Temporal.
-    runs: { ...world.runs, where: () => Promise.resolve(where) },
-    sealer: createSealer({ current: () => keys, again: () => Promise.resolve(keys) }),
-    snapshots: createSnapshotStore(kube, ignore),
+    runs: { ...world.runs, readIdentity: () => Promise.resolve(where) },
+    sealer: createSealer({ current: () => keys, reload: () => Promise.resolve(keys) }),
+    snapshots: createSnapshotStore(kube, noop),
     caches: {
       workflows: createInformer<DRWorkflow>({ ...informer, kind: 'DRWorkflow' }),
       plans: createInformer<DRPlan>({ ...informer, kind: 'DRPlan' }),
@@ -144,23 +144,23 @@ function depsOf(world: World, temporal: Partial<DrDeps['temporal']>): DrDeps {
 }
 
 /** The update format of the previous release, which has no envelope. */
-export interface FormerMirror {
+export interface LegacyMirror {
   mirror(update: MirrorUpdate): Promise<unknown>;
   finish(update: FinishUpdate): Promise<void>;
 }
 
 /** Creates the mirror activities, called as the run's own workflow with an identity that the bridge has sealed. */
-export function speaksItself(deps: DrDeps): FormerMirror {
-  const asking = { workflowId: '', runId: 'r1' };
-  const vouching = createBridgeVouching({ ...deps, caller: () => asking, show: () => Promise.resolve() });
-  const row = createMirrorRow({ mirror: createMirror(deps), vouching });
+export function createLegacyMirror(deps: DrDeps): LegacyMirror {
+  const caller = { workflowId: '', runId: 'r1' };
+  const verifier = createCallerVerifier({ ...deps, caller: () => caller, show: () => Promise.resolve() });
+  const mirrorController = createPlanMirrorHandler({ mirror: createPlanMirror(deps), verifier });
   const { mirror, finish } = createMirrorEndpoint({
-    rows: [{ ...row, heard: () => undefined }],
+    handlers: [{ ...mirrorController, noteUpdate: () => undefined }],
     onUpdate: () => undefined,
   });
   const sealed = <T extends { run: RunIdentity }>(update: T): T => {
     const workflowId = runWorkflowId(update.run);
-    asking.workflowId = workflowId;
+    caller.workflowId = workflowId;
     const run = { ...update.run, workflowId };
     return { ...update, run: { ...run, seal: deps.sealer.seal('run', sealedRun(run)) } };
   };

@@ -5,5 +5,5 @@ import type { Sealer } from '../../../api/core/seal.js';
 export function createTestSealer(): Sealer {
   const { id, value } = newSealKey(new Date());
   const keys = parseSealKeys({ [id]: value });
-  return createSealer({ current: () => keys, again: () => Promise.resolve(keys) });
+  return createSealer({ current: () => keys, reload: () => Promise.resolve(keys) });
 }

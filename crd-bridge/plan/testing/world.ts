@@ -17,7 +17,7 @@ type Request = 'get' | 'patch' | 'start' | 'describe' | 'signal';
 export const NAMESPACE = 'ns';
 
 /** The API server and the Temporal that replicas share. */
-export interface World {
+export interface PlanTestWorld {
   kube: KubeClient;
   runs: Runs;
   runsById: Map<string, RunDescription>;
@@ -37,7 +37,7 @@ export interface World {
  *
  * @param options.aheadMs how far the API server's clock is ahead of the replicas' clock
  */
-export function createWorld({ aheadMs = 0 }: { aheadMs?: number } = {}): World {
+export function createPlanTestWorld({ aheadMs = 0 }: { aheadMs?: number } = {}): PlanTestWorld {
   const store = createStore();
   const { before, once } = createInterruptions();
   const temporal = createTemporal(before);
@@ -92,7 +92,7 @@ function createStore(): Store {
 /** Runs the hook that a test registered for a request, at most once. */
 type Before = (request: Request, of: string) => Promise<void>;
 
-function createInterruptions(): { before: Before; once: World['once'] } {
+function createInterruptions(): { before: Before; once: PlanTestWorld['once'] } {
   const planned: { request: Request; of: string; work: () => unknown }[] = [];
   return {
     async before(request, of) {
@@ -106,7 +106,7 @@ function createInterruptions(): { before: Before; once: World['once'] } {
 }
 
 function createApiServer(store: Store, before: Before, now: () => number): KubeClient {
-  const refused = (code: number, reason: string, key: string): KubeError =>
+  const apiError = (code: number, reason: string, key: string): KubeError =>
     new KubeError(`${key}: ${reason}`, { code, reason });
   const server: Pick<KubeClient, 'now' | 'get' | 'create' | 'patch'> = {
     now,
@@ -118,10 +118,10 @@ function createApiServer(store: Store, before: Before, now: () => number): KubeC
     async patch<T>(key: ObjectKey, patch: unknown): Promise<T> {
       await before('patch', keyOf(key));
       const current = store.get(keyOf(key));
-      if (current === undefined) throw refused(404, 'NotFound', keyOf(key));
+      if (current === undefined) throw apiError(404, 'NotFound', keyOf(key));
       const [precondition, ...operations] = patch as PatchOperation[];
       if (precondition?.op !== 'replace' || precondition.value !== current.metadata.resourceVersion) {
-        throw refused(409, 'Conflict', keyOf(key));
+        throw apiError(409, 'Conflict', keyOf(key));
       }
       for (const operation of operations) apply(current, operation);
       return store.put(current) as unknown as T;
@@ -130,9 +130,9 @@ function createApiServer(store: Store, before: Before, now: () => number): KubeC
   return server as KubeClient;
 }
 
-function createTemporal(before: Before): Pick<World, 'runs' | 'runsById' | 'signals'> {
-  const runsById: World['runsById'] = new Map();
-  const signals: World['signals'] = [];
+function createTemporal(before: Before): Pick<PlanTestWorld, 'runs' | 'runsById' | 'signals'> {
+  const runsById: PlanTestWorld['runsById'] = new Map();
+  const signals: PlanTestWorld['signals'] = [];
   const runs: Pick<
     Runs,
     'start' | 'describe' | 'describeChild' | 'signalCancel' | 'progress' | 'result' | 'input' | 'origins'
@@ -171,7 +171,7 @@ function createTemporal(before: Before): Pick<World, 'runs' | 'runsById' | 'sign
     // Fake runs are never reset and have no stages.
     origins: {
       of: ({ runId }) => Promise.resolve({ firstRunId: runId }),
-      areOneChain: (a, b) => Promise.resolve(a.runId === b.runId),
+      areSameChain: (a, b) => Promise.resolve(a.runId === b.runId),
       newestChild: () => Promise.resolve(undefined),
     },
     // Workflow inputs are not stored.
@@ -193,8 +193,11 @@ function apply(target: KubeObject, operation: PatchOperation): void {
 }
 
 /** Stores a valid workflow, its plan, and an execution that has not been reconciled yet. */
-export function populate(world: World, execution: Partial<DRPlanExecution['metadata']> = {}): void {
-  world.put(workflow('http://127.0.0.1:1/one'));
+export function seedPlanAndExecution(
+  world: PlanTestWorld,
+  execution: Partial<DRPlanExecution['metadata']> = {},
+): void {
+  world.put(buildTestWorkflow('http://127.0.0.1:1/one'));
   world.put({
     apiVersion: API_VERSION,
     kind: 'DRPlan',
@@ -217,8 +220,8 @@ export function populate(world: World, execution: Partial<DRPlanExecution['metad
   });
 }
 
-/** Builds the workflow that {@link populate} stores. */
-export const workflow = (url: string, generation = 1): DRWorkflow => ({
+/** Builds the workflow that {@link seedPlanAndExecution} stores. */
+export const buildTestWorkflow = (url: string, generation = 1): DRWorkflow => ({
   apiVersion: API_VERSION,
   kind: 'DRWorkflow',
   metadata: { name: 'w', namespace: NAMESPACE, uid: 'workflow-uid', generation },

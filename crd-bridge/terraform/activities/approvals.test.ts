@@ -3,9 +3,14 @@ import type { KubeClient } from '../../../kube/client.js';
 import type { IacRequest } from '../../../api/terraform/requests.js';
 import type { RunPin } from '../../../api/terraform/run-pin.js';
 import type { RequestRecord } from '../../core/requests.js';
-import { acksFor, approvalsOf, changedSince, judgeAnswer } from './approvals.js';
+import {
+  listRequiredAcks,
+  collectValidApprovals,
+  findChangedWorkspaceFields,
+  validatePlanReview,
+} from './approvals.js';
 import type { PendingPlan } from './approvals.js';
-import { pendingPlan } from './confirm.js';
+import { loadPendingPlan } from './confirm.js';
 
 const planDigest = 'a1b2c3d4e5f60718'.padEnd(64, '0');
 const plan = (more: Partial<PendingPlan> = {}): PendingPlan => ({
@@ -22,7 +27,7 @@ const approve: Extract<IacRequest, { verb: 'approve' }> = {
   acknowledged: [],
 };
 const alice = { user: 'alice', groups: ['leads'] };
-const reasonOf = (...given: Parameters<typeof judgeAnswer>) => judgeAnswer(...given)?.reason;
+const reasonOf = (...given: Parameters<typeof validatePlanReview>) => validatePlanReview(...given)?.reason;
 let n = 0;
 const record = (user: string, text: string, verb = 'approve'): RequestRecord => {
   n += 1;
@@ -40,7 +45,7 @@ describe('an approval or rejection of a plan [T6.5]', () => {
     const approval = { approvers: { users: ['bob'], groups: ['leads'] } };
     expect(reasonOf(approve, alice, plan({ approval }))).toBeUndefined();
     expect(reasonOf(approve, { user: 'bob', groups: [] }, plan({ approval }))).toBeUndefined();
-    expect(judgeAnswer(approve, { user: 'eve', groups: [] }, plan({ approval }))).toEqual({
+    expect(validatePlanReview(approve, { user: 'eve', groups: [] }, plan({ approval }))).toEqual({
       reason: 'NotApprover',
       message: 'eve is not an approver of this workspace; approvers: bob, group leads',
     });
@@ -54,14 +59,14 @@ describe('an approval or rejection of a plan [T6.5]', () => {
   });
 
   it('must include the required acknowledgments, and the error shows what to type', () => {
-    const acks = acksFor({ changed: ['variables'], inDoubt: ['a.b', 'a.c', 'a.d', 'a.e'] });
-    const judged = judgeAnswer({ ...approve, acknowledged: ['InDoubt'] }, alice, plan({ acks }));
-    expect(judged?.reason).toBe('Acknowledge');
-    expect(judged?.message).toContain("the workspace's variables changed");
-    expect(judged?.message).toContain('a1b2c3d4e5f6 ack=WorkspaceChanged,InDoubt');
+    const acks = listRequiredAcks({ changed: ['variables'], inDoubt: ['a.b', 'a.c', 'a.d', 'a.e'] });
+    const rejection = validatePlanReview({ ...approve, acknowledged: ['InDoubt'] }, alice, plan({ acks }));
+    expect(rejection?.reason).toBe('Acknowledge');
+    expect(rejection?.message).toContain("the workspace's variables changed");
+    expect(rejection?.message).toContain('a1b2c3d4e5f6 ack=WorkspaceChanged,InDoubt');
     const whole = { ...approve, acknowledged: ['InDoubt' as const, 'WorkspaceChanged' as const] };
     expect(reasonOf(whole, alice, plan({ acks }))).toBeUndefined();
-    expect(acksFor({ changed: [], inDoubt: [] })).toEqual([]);
+    expect(listRequiredAcks({ changed: [], inDoubt: [] })).toEqual([]);
   });
 
   it('counts once per user, and invalid requests are ignored', () => {
@@ -73,7 +78,7 @@ describe('an approval or rejection of a plan [T6.5]', () => {
       record('dave', 'a1b2c3d4e5f6'),
       record('eve', 'nonsense'),
     ];
-    expect(approvalsOf(requests, plan()).map(({ user, comment }) => [user, comment])).toEqual([
+    expect(collectValidApprovals(requests, plan()).map(({ user, comment }) => [user, comment])).toEqual([
       ['alice', 'fine'],
       ['dave', undefined],
     ]);
@@ -110,16 +115,16 @@ it('reads the changes in doubt from the workspace, regardless of what the run re
       driftedCount: 0,
     },
   };
-  const { acks } = await pendingPlan({ kube }, pin, { made, phase: 'apply_pending', inDoubt: [] });
+  const { acks } = await loadPendingPlan({ kube }, pin, { made, phase: 'apply_pending', inDoubt: [] });
   expect(acks).toMatchObject([{ word: 'InDoubt', why: expect.stringContaining('a.b') as string }]);
   expect(acks[0]?.why).not.toContain('a.c');
 });
 
 it("a workspace counts as changed if the plan's inputs differ, but not its approval settings [T6.5]", () => {
   const spec = { configuration: { files: { 'a.tf': '' } }, variables: [{ key: 'a', value: '1' }] };
-  expect(changedSince(spec, { ...spec, approval: { quorum: 2 }, locked: true })).toEqual([]);
+  expect(findChangedWorkspaceFields(spec, { ...spec, approval: { quorum: 2 }, locked: true })).toEqual([]);
   expect(
-    changedSince(spec, {
+    findChangedWorkspaceFields(spec, {
       ...spec,
       variables: [{ key: 'a', value: '2' }],
       executionMode: 'agent',

@@ -1,7 +1,7 @@
 /** Validates approvals and rejections of a plan (T6.4, T6.5). Pure. */
 import { canonicalJson } from '../../../api/core/json.js';
 import type { Refusal } from '../../../api/core/refusal.js';
-import { readIacRequest } from '../../../api/terraform/requests.js';
+import { parseIacRequest } from '../../../api/terraform/requests.js';
 import type { Acknowledgement, IacRequest } from '../../../api/terraform/requests.js';
 import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
 import { UNVERIFIED_USER } from '../../core/requests.js';
@@ -19,11 +19,11 @@ export interface PendingPlan {
   acks: { word: Acknowledgement; why: string }[];
 }
 
-type Answer = Extract<IacRequest, { verb: 'approve' | 'reject' }>;
+type PlanReview = Extract<IacRequest, { verb: 'approve' | 'reject' }>;
 
 /** Returns the reason that an approval or rejection is invalid, or undefined if it is valid. */
-export function judgeAnswer(
-  answer: Answer,
+export function validatePlanReview(
+  answer: PlanReview,
   { user, groups }: Pick<RequestRecord, 'user' | 'groups'>,
   plan: PendingPlan,
 ): Refusal | undefined {
@@ -40,10 +40,10 @@ export function judgeAnswer(
       message: `digest ${answer.digest} does not match the pending plan ${planDigest.slice(0, 12)}; review that plan and try again`,
     };
   }
-  const { users = [], groups: approving = [] } = approval?.approvers ?? {};
-  const isNamed = users.includes(user) || groups.some((group) => approving.includes(group));
-  if (approval?.approvers !== undefined && !isNamed) {
-    const named = [...users, ...approving.map((group) => `group ${group}`)].join(', ');
+  const { users = [], groups: approverGroups = [] } = approval?.approvers ?? {};
+  const isApprover = users.includes(user) || groups.some((group) => approverGroups.includes(group));
+  if (approval?.approvers !== undefined && !isApprover) {
+    const named = [...users, ...approverGroups.map((group) => `group ${group}`)].join(', ');
     return {
       reason: 'NotApprover',
       message: `${user} is not an approver of this workspace; approvers: ${named === '' ? 'none' : named}`,
@@ -76,23 +76,23 @@ export interface Approval {
  * Returns the valid approvals among a run's requests, one per user, oldest first. If the installation allows unverified
  * requests, each of them counts as a separate user.
  */
-export function approvalsOf(requests: readonly RequestRecord[], plan: PendingPlan): Approval[] {
+export function collectValidApprovals(requests: readonly RequestRecord[], plan: PendingPlan): Approval[] {
   const counted = new Map<string, Approval>();
   for (const record of requests) {
-    const person = record.user === UNVERIFIED_USER ? record.id : record.user;
-    if (record.verb !== 'approve' || counted.has(person)) continue;
-    const read = readIacRequest(record.verb, record.text);
+    const approverKey = record.user === UNVERIFIED_USER ? record.id : record.user;
+    if (record.verb !== 'approve' || counted.has(approverKey)) continue;
+    const read = parseIacRequest(record.verb, record.text);
     if (read.kind !== 'request' || read.request.verb !== 'approve') continue;
-    if (judgeAnswer(read.request, record, plan) !== undefined) continue;
+    if (validatePlanReview(read.request, record, plan) !== undefined) continue;
     const { id, user, at } = record;
     const { comment } = read.request;
-    counted.set(person, { id, user, at, ...(comment !== undefined && { comment }) });
+    counted.set(approverKey, { id, user, at, ...(comment !== undefined && { comment }) });
   }
   return [...counted.values()];
 }
 
 /** The workspace fields that affect how plans are created and applied. */
-const DECIDING = [
+const PLAN_AFFECTING_FIELDS = [
   'configuration',
   'engine',
   'terraformVersion',
@@ -107,11 +107,16 @@ const DECIDING = [
 ] as const satisfies readonly (keyof WorkspaceSpec)[];
 
 /** Returns the workspace fields that have changed since the run was pinned. */
-export const changedSince = (pinned: WorkspaceSpec, now: WorkspaceSpec): string[] =>
-  DECIDING.filter((field) => canonicalJson(pinned[field] ?? null) !== canonicalJson(now[field] ?? null));
+export const findChangedWorkspaceFields = (pinned: WorkspaceSpec, now: WorkspaceSpec): string[] =>
+  PLAN_AFFECTING_FIELDS.filter(
+    (field) => canonicalJson(pinned[field] ?? null) !== canonicalJson(now[field] ?? null),
+  );
 
 /** Lists what an approval must acknowledge. */
-export function acksFor(of: { changed: readonly string[]; inDoubt: readonly string[] }): PendingPlan['acks'] {
+export function listRequiredAcks(of: {
+  changed: readonly string[];
+  inDoubt: readonly string[];
+}): PendingPlan['acks'] {
   const { changed, inDoubt } = of;
   const named = inDoubt.slice(0, 3).join(', ');
   return [

@@ -12,12 +12,12 @@ import type { KubeMeta } from '../../../kube/object.js';
 import type { CreatedRun } from '../../../workflows/terraform/contract-bridge.js';
 import type { Subject } from '../../core/access.js';
 import { writeRequester } from '../../core/requester.js';
-import { runStamps } from '../start/run-stamps.js';
+import { createRunStamps } from '../start/run-stamps.js';
 import type { CachedRun, IacDeps } from '../types.js';
 
 export type OwnerReference = NonNullable<KubeMeta['ownerReferences']>[number];
 
-export interface NewRun {
+export interface NewTfRun {
   namespace: string;
   name: string;
   spec: TerraformRunSpec;
@@ -30,18 +30,18 @@ export interface NewRun {
 }
 
 /** The requester of runs that no user requested. */
-export const DROVER: Subject = { user: 'system:drover' };
+export const SYSTEM_REQUESTER: Subject = { user: 'system:drover' };
 
 const MAX_NAME = 253;
 
 /** Appends a suffix, truncating the name if needed. The suffix is kept because it makes the name unique. */
-export const nameWith = (name: string, suffix: string): string =>
+export const appendNameSuffix = (name: string, suffix: string): string =>
   `${name.slice(0, MAX_NAME - suffix.length)}${suffix}`;
 
 /** Creates a run. Idempotent: an existing run with the same name and origin counts as created. */
-export async function createRun(
+export async function createStampedTfRun(
   deps: Pick<IacDeps, 'kube' | 'sealer' | 'now'>,
-  run: NewRun,
+  run: NewTfRun,
 ): Promise<CreatedRun> {
   const { kube, sealer, now } = deps;
   const { namespace, name, spec, requester, owner, labels } = run;
@@ -51,7 +51,7 @@ export async function createRun(
     [IAC_ANNOTATIONS.requester]: writeRequester(requester),
     [IAC_ANNOTATIONS.origin]: origin,
   };
-  const stamp = runStamps(sealer).write(
+  const stamp = createRunStamps(sealer).write(
     { metadata: { name, annotations }, spec },
     { namespace, requester: annotations, now: new Date(Math.max(kube.now(), now().getTime())) },
   );
@@ -76,23 +76,27 @@ export async function createRun(
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
     const key = { apiVersion: TERRAFORM_API, kind: 'TerraformRun', namespace, name };
-    const there = await kube.get<CachedRun>(key);
-    if (there?.metadata.annotations?.[IAC_ANNOTATIONS.origin] === origin)
-      return created(there.metadata.uid ?? '');
+    const existing = await kube.get<CachedRun>(key);
+    if (existing?.metadata.annotations?.[IAC_ANNOTATIONS.origin] === origin)
+      return created(existing.metadata.uid ?? '');
     const message = `run "${namespace}/${name}" already exists and was created for another purpose`;
     return { kind: 'refused', reason: 'NameTaken', message };
   }
 }
 
 /** Returns why a run was created, or undefined if a user created it. */
-export function originOf({ metadata }: Pick<CachedRun, 'metadata'>): RunOrigin | undefined {
+export function readRunOrigin({ metadata }: Pick<CachedRun, 'metadata'>): RunOrigin | undefined {
   const origin = parseJson(metadata.annotations?.[IAC_ANNOTATIONS.origin] ?? '');
   return (origin ?? undefined) as RunOrigin | undefined;
 }
 
 /** Returns a ten-digit hex hash of the parts. */
-export const digitsOf = (...words: string[]): string =>
-  createHash('sha256').update(words.join('\n')).digest('hex').slice(0, 10);
+export const shortHashOfParts = (...parts: string[]): string =>
+  createHash('sha256').update(parts.join('\n')).digest('hex').slice(0, 10);
 
 /** The result for a run that is not created, with the reason. */
-export const skipped = ({ reason, message }: Refusal): CreatedRun => ({ kind: 'skipped', reason, message });
+export const toSkippedRun = ({ reason, message }: Refusal): CreatedRun => ({
+  kind: 'skipped',
+  reason,
+  message,
+});

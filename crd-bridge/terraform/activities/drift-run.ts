@@ -4,13 +4,13 @@ import type { SlotView } from '../../../api/terraform/run-pin.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import type { CreatedRun } from '../../../workflows/terraform/contract-bridge.js';
 import { refOf } from '../../core/object-ref.js';
-import { liveRuns } from '../kinds/workspace-look.js';
+import { listUnfinishedRuns } from '../kinds/workspace-look.js';
 import type { IacServer } from '../server.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
-import { typeOf } from '../status/terms.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
+import { normalizeRunType } from '../status/terms.js';
 import type { CachedRun, IacDeps } from '../types.js';
-import { createRun, DROVER, nameWith, skipped } from './create-run.js';
-import { refused } from './pin.js';
+import { createStampedTfRun, SYSTEM_REQUESTER, appendNameSuffix, toSkippedRun } from './create-run.js';
+import { toRefusedResult } from './pin.js';
 
 /** Creates a drift check, or records in the workspace's status why it was skipped. */
 export async function createDriftRun(
@@ -20,29 +20,34 @@ export async function createDriftRun(
 ): Promise<CreatedRun> {
   const { namespace = '', name, uid = '' } = workspace.metadata;
   const time = Date.parse(at);
-  if (Number.isNaN(time)) return refused({ reason: 'BadRequest', message: `${at} is not a valid timestamp` });
+  if (Number.isNaN(time))
+    return toRefusedResult({ reason: 'BadRequest', message: `${at} is not a valid timestamp` });
   const moment = new Date(time).toISOString();
   const suffix = `-drift-${moment.replaceAll(/\D/g, '').slice(0, 12)}`;
   const runs = deps.runIndex.of(namespace, name);
-  const isThere = runs.some((run) => run.metadata.name === nameWith(name, suffix));
-  const why = isThere
+  const exists = runs.some((run) => run.metadata.name === appendNameSuffix(name, suffix));
+  const skipReason = exists
     ? undefined
-    : whyNot(workspace, { slot: await server.slot(uid), runs, live: liveRuns(deps.runIndex, workspace) });
-  if (why !== undefined) {
-    await show(deps, workspace, why);
-    return skipped(why);
+    : findDriftSkipReason(workspace, {
+        slot: await server.slot(uid),
+        runs,
+        live: listUnfinishedRuns(deps.runIndex, workspace),
+      });
+  if (skipReason !== undefined) {
+    await recordSkippedCheck(deps, workspace, skipReason);
+    return toSkippedRun(skipReason);
   }
-  return createRun(deps, {
+  return createStampedTfRun(deps, {
     namespace,
-    name: nameWith(name, suffix),
+    name: appendNameSuffix(name, suffix),
     spec: { workspaceRef: { name }, type: 'drift_check', description: `drift check for ${moment}` },
     origin: { kind: 'drift', at: moment },
-    requester: DROVER,
+    requester: SYSTEM_REQUESTER,
   });
 }
 
 /** Returns the reason to skip a drift check, if any. Pure. */
-export function whyNot(
+export function findDriftSkipReason(
   { metadata, spec, status }: Workspace,
   { slot, runs, live }: { slot: SlotView; runs: readonly CachedRun[]; live: readonly CachedRun[] },
 ): Refusal | undefined {
@@ -53,18 +58,18 @@ export function whyNot(
   const [run] = live;
   if (run !== undefined) return { reason: 'RunLive', message: `run "${run.metadata.name}" has not finished` };
   const { hasDrift, lastCheckAt = '' } = status?.drift ?? {};
-  const isOlder = !runs.some(
+  const noRunSinceCheck = !runs.some(
     (each) =>
-      typeOf(each.spec) !== 'drift_check' &&
-      isEnd(each.status?.phase) &&
+      normalizeRunType(each.spec) !== 'drift_check' &&
+      isTerminalRunPhase(each.status?.phase) &&
       (each.status?.completionTime ?? '') > lastCheckAt,
   );
-  return hasDrift === true && isOlder
+  return hasDrift === true && noRunSinceCheck
     ? { reason: 'KnownDrift', message: 'drift was already detected, and no run has finished since' }
     : undefined;
 }
 
-async function show(deps: IacDeps, workspace: Workspace, { message }: Refusal): Promise<void> {
+async function recordSkippedCheck(deps: IacDeps, workspace: Workspace, { message }: Refusal): Promise<void> {
   await deps.writer.status(deps.caches.workspaces, refOf(workspace), ({ status }) => {
     const { hasDrift = false, ...drift } = status?.drift ?? {};
     return {

@@ -3,49 +3,59 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import type { OperationRecord } from '../../../api/terraform/operation.js';
 import type { PinnedTrigger } from '../../../api/terraform/pinned-specs.js';
-import { judgeApply } from '../../../api/terraform/verdict.js';
+import { evaluateApplyResult } from '../../../api/terraform/verdict.js';
 import type { RunTrigger } from '../../../api/terraform/schema/run-trigger.js';
 import type { CreatedRun, CreateRun } from '../../../workflows/terraform/contract-bridge.js';
-import type { IacAuthority } from '../review/authority.js';
-import { liveWorkspace } from '../start/find-workspace.js';
-import { requesterOf } from '../start/requester.js';
-import { circleMessage, circlesOf, MAX_DEPTH } from '../triggers/cycles.js';
+import type { IacAuthorizer } from '../review/authority.js';
+import { getLiveWorkspace } from '../start/find-workspace.js';
+import { readVerifiedRequester } from '../start/requester.js';
+import { formatCycleMessage, findTriggerCycles, MAX_TRIGGER_DEPTH } from '../triggers/cycles.js';
 import { NO_SERVER } from '../types.js';
 import type { CachedRun, IacDeps } from '../types.js';
-import { createRun, digitsOf, DROVER, nameWith, originOf, skipped } from './create-run.js';
-import { refused } from './pin.js';
+import {
+  createStampedTfRun,
+  shortHashOfParts,
+  SYSTEM_REQUESTER,
+  appendNameSuffix,
+  readRunOrigin,
+  toSkippedRun,
+} from './create-run.js';
+import { toRefusedResult } from './pin.js';
 
-export async function followUp(
+export async function createFollowUpRun(
   deps: IacDeps,
-  authority: IacAuthority,
+  authority: IacAuthorizer,
   run: CachedRun | undefined,
   create: CreateRun,
 ): Promise<CreatedRun> {
-  if (run === undefined) return refused({ reason: 'RunGone', message: 'the run was deleted' });
+  if (run === undefined) return toRefusedResult({ reason: 'RunGone', message: 'the run was deleted' });
   switch (create.kind) {
     case 'reconcile':
-      return reconcile(deps, run);
+      return createReconcileRun(deps, run);
     case 'trigger':
-      return fire(deps, authority, run, create.trigger);
+      return fireTrigger(deps, authority, run, create.trigger);
     case 'drift':
-      return refused({ reason: 'BadRequest', message: 'a drift check cannot be a follow-up run' });
+      return toRefusedResult({ reason: 'BadRequest', message: 'a drift check cannot be a follow-up run' });
   }
 }
 
 /** Creates a reconcile run, but only if the server has reserved the slot for recovering this run. */
-export async function reconcile(deps: IacDeps, run: CachedRun): Promise<CreatedRun> {
+export async function createReconcileRun(deps: IacDeps, run: CachedRun): Promise<CreatedRun> {
   const { uid = '', namespace = '', name } = run.metadata;
   const { workspaceRef, isDestroy } = run.spec;
-  if (deps.server === undefined) return refused(NO_SERVER);
-  const workspace = await liveWorkspace(deps, namespace, workspaceRef.name);
+  if (deps.server === undefined) return toRefusedResult(NO_SERVER);
+  const workspace = await getLiveWorkspace(deps, namespace, workspaceRef.name);
   if (workspace === undefined)
-    return skipped({ reason: 'WorkspaceNotFound', message: 'the workspace no longer exists' });
+    return toSkippedRun({ reason: 'WorkspaceNotFound', message: 'the workspace no longer exists' });
   const { held } = await deps.server.slot(workspace.metadata.uid ?? '');
   if (held?.kind !== 'recovery' || held.holder !== uid)
-    return skipped({ reason: 'NoRecovery', message: 'the slot is not reserved for recovering this run' });
-  return createRun(deps, {
+    return toSkippedRun({
+      reason: 'NoRecovery',
+      message: 'the slot is not reserved for recovering this run',
+    });
+  return createStampedTfRun(deps, {
     namespace,
-    name: nameWith(name, '-reconcile'),
+    name: appendNameSuffix(name, '-reconcile'),
     spec: {
       workspaceRef,
       type: 'plan_and_apply',
@@ -54,13 +64,13 @@ export async function reconcile(deps: IacDeps, run: CachedRun): Promise<CreatedR
       description: `determines the outcome of run ${name}`,
     },
     origin: { kind: 'reconcile', run: uid },
-    requester: requesterOf(deps, run) ?? DROVER,
+    requester: readVerifiedRequester(deps, run) ?? SYSTEM_REQUESTER,
   });
 }
 
-async function fire(
+async function fireTrigger(
   deps: IacDeps,
-  authority: IacAuthority,
+  authority: IacAuthorizer,
   run: CachedRun,
   name: string,
 ): Promise<CreatedRun> {
@@ -68,75 +78,77 @@ async function fire(
   const pin = await deps.server?.pinOf(uid);
   const pinned = pin?.specs?.triggers?.find((each) => each.name === name);
   if (pinned === undefined)
-    return refused({ reason: 'UnknownTrigger', message: `the run has no trigger "${name}"` });
+    return toRefusedResult({ reason: 'UnknownTrigger', message: `the run has no trigger "${name}"` });
   // Regardless of what the caller claims, triggers fire only after a successful apply.
   if (!wasApplied(await deps.server?.applyOf(uid)))
-    return skipped({ reason: 'NotApplied', message: 'the run was not applied' });
+    return toSkippedRun({ reason: 'NotApplied', message: 'the run was not applied' });
   const { items } = await deps.kube.list<RunTrigger>({ apiVersion: TERRAFORM_API, kind: 'RunTrigger' });
   const trigger = items.find(({ metadata }) => metadata.uid === pinned.uid);
   const source = { namespace, name: run.spec.workspaceRef.name };
-  const why =
-    checkTrigger(trigger, pinned, circlesOf(items)) ??
-    (trigger === undefined ? undefined : await checkRights(deps, authority, { run, trigger, source }));
-  if (why !== undefined || trigger === undefined)
-    return skipped(why ?? { reason: 'TriggerGone', message: `trigger "${name}" was deleted` });
+  const skipReason =
+    checkTrigger(trigger, pinned, findTriggerCycles(items)) ??
+    (trigger === undefined
+      ? undefined
+      : await checkTriggerPermissions(deps, authority, { run, trigger, source }));
+  if (skipReason !== undefined || trigger === undefined)
+    return toSkippedRun(skipReason ?? { reason: 'TriggerGone', message: `trigger "${name}" was deleted` });
   const target = { namespace: pinned.namespace, name: trigger.spec.target.name };
-  const workspace = await liveWorkspace(deps, target.namespace, target.name);
+  const workspace = await getLiveWorkspace(deps, target.namespace, target.name);
   if (workspace === undefined || workspace.metadata.deletionTimestamp !== undefined)
-    return skipped({
+    return toSkippedRun({
       reason: 'WorkspaceNotFound',
       message: `workspace "${target.namespace}/${target.name}" not found`,
     });
-  const origin = originOf(run);
+  const origin = readRunOrigin(run);
   const depth = (origin?.kind === 'trigger' ? origin.depth : 0) + 1;
-  if (depth > MAX_DEPTH)
-    return skipped({
+  if (depth > MAX_TRIGGER_DEPTH)
+    return toSkippedRun({
       reason: 'TooDeep',
-      message: `the trigger chain has reached its limit of ${MAX_DEPTH} runs`,
+      message: `the trigger chain has reached its limit of ${MAX_TRIGGER_DEPTH} runs`,
     });
-  return createRun(deps, {
+  return createStampedTfRun(deps, {
     namespace: target.namespace,
-    name: nameWith(target.name, `-trg-${digitsOf(uid, pinned.uid)}`),
+    name: appendNameSuffix(target.name, `-trg-${shortHashOfParts(uid, pinned.uid)}`),
     spec: {
       workspaceRef: { name: target.name },
       type: 'plan_and_apply',
       description: `started by trigger ${name} after run ${namespace}/${run.metadata.name}`,
     },
     origin: { kind: 'trigger', run: uid, trigger: pinned.uid, depth },
-    requester: requesterOf(deps, run) ?? DROVER,
+    requester: readVerifiedRequester(deps, run) ?? SYSTEM_REQUESTER,
   });
 }
 
 function wasApplied(record: OperationRecord | undefined): boolean {
   const result =
     record?.state === 'ended' ? record.result : record?.state === 'lost' ? record.found : undefined;
-  return result !== undefined && judgeApply(result).phase === 'applied';
+  return result !== undefined && evaluateApplyResult(result).phase === 'applied';
 }
 
 function checkTrigger(
   trigger: RunTrigger | undefined,
   { name, uid }: PinnedTrigger,
-  circles: ReadonlyMap<string, string[]>,
+  cycles: ReadonlyMap<string, string[]>,
 ): Refusal | undefined {
   if (trigger === undefined) return { reason: 'TriggerGone', message: `trigger "${name}" was deleted` };
   if (trigger.spec.enabled === false)
     return { reason: 'TriggerDisabled', message: `trigger "${name}" is disabled` };
-  const circle = circles.get(uid);
-  return circle === undefined ? undefined : { reason: 'Cycle', message: circleMessage(circle) };
+  const cycle = cycles.get(uid);
+  return cycle === undefined ? undefined : { reason: 'Cycle', message: formatCycleMessage(cycle) };
 }
 
 /** The trigger's author and the run's requester must both still have the required permissions (T12.1). */
-async function checkRights(
+async function checkTriggerPermissions(
   deps: IacDeps,
-  authority: IacAuthority,
+  authority: IacAuthorizer,
   of: { run: CachedRun; trigger: RunTrigger; source: { namespace: string; name: string } },
 ): Promise<Refusal | undefined> {
   const { run, trigger, source } = of;
   const target = { namespace: trigger.metadata.namespace ?? '', name: trigger.spec.target.name };
   if (authority.mode !== 'Enforce') return undefined;
-  for (const subject of [requesterOf(deps, trigger), requesterOf(deps, run)]) {
+  for (const subject of [readVerifiedRequester(deps, trigger), readVerifiedRequester(deps, run)]) {
     // Without admission the user is unknown, so no permissions are checked. The bridge's own runs need none.
-    if (subject === undefined || subject.user === DROVER.user) continue;
+    if (subject === undefined || subject.user === SYSTEM_REQUESTER.user) continue;
     const refusal =
       (await authority.onWorkspace(subject, ['trigger'], source)) ??
       (await authority.onWorkspace(subject, ['apply'], target));

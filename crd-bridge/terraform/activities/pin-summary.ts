@@ -2,10 +2,10 @@ import type { RunPin } from '../../../api/terraform/run-pin.js';
 import { pinnedName } from '../../../api/terraform/run-task.js';
 import type { PinSummary } from '../../../workflows/terraform/contract-bridge.js';
 import type { RunEvent } from '../../../workflows/terraform/contract.js';
-import { msOf } from '../kinds/workspace.js';
+import { durationMsOrDefault } from '../kinds/workspace.js';
 
 /** Summarizes a pin for the run's workflow. Uses only pinned data, so the result is always the same. Pure. */
-export function summaryOf(pin: RunPin): PinSummary {
+export function summarizePin(pin: RunPin): PinSummary {
   const { specs, tasks = [], notifications = [] } = pin;
   const approval = specs?.workspace.approval;
   return {
@@ -16,11 +16,11 @@ export function summaryOf(pin: RunPin): PinSummary {
     engine: pin.engine,
     executionMode: pin.executionMode,
     ...(pin.agentPool !== undefined && { agentPool: pin.agentPool }),
-    autoApply: appliesAlone(pin),
-    approval: { quorum: approval?.quorum ?? 1, timeoutMs: msOf(approval?.timeout, '24h') },
+    autoApply: canAutoApply(pin),
+    approval: { quorum: approval?.quorum ?? 1, timeoutMs: durationMsOrDefault(approval?.timeout, '24h') },
     planTimeoutMs: pin.planTimeoutMs,
     applyTimeoutMs: pin.applyTimeoutMs,
-    lockTimeoutMs: msOf(specs?.workspace.lockTimeout, '10m'),
+    lockTimeoutMs: durationMsOrDefault(specs?.workspace.lockTimeout, '10m'),
     tasks: tasks
       .filter(({ enabled }) => enabled)
       .map((task) => ({
@@ -39,7 +39,7 @@ export function summaryOf(pin: RunPin): PinSummary {
 }
 
 /** Whether the run's plan may be applied without approval (T6.6). */
-export const appliesAlone = ({ specs, type, isReconcile }: RunPin): boolean =>
+export const canAutoApply = ({ specs, type, isReconcile }: RunPin): boolean =>
   type === 'plan_and_apply' &&
   specs?.workspace.autoApply === true &&
   specs.run.autoApply !== false &&

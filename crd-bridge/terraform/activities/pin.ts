@@ -11,72 +11,79 @@ import type { NotificationTarget } from '../../../api/terraform/schema/notificat
 import type { RunTask } from '../../../api/terraform/schema/run-task.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { workspaceProblems } from '../../../api/terraform/validate/spec-problems.js';
-import type { Refused } from '../../../workflows/terraform/contract-activities.js';
+import type { TfRefusedAnswer } from '../../../workflows/terraform/contract-activities.js';
 import type { PinSummary } from '../../../workflows/terraform/contract-bridge.js';
 import { ServerRefused } from '../../../components/terraform/shared/server-requests.js';
-import { accountOf, checkAccount } from '../kinds/account.js';
-import { checkState, slotOf } from '../kinds/workspace-look.js';
-import { msOf } from '../kinds/workspace.js';
-import { liveRun, liveWorkspace } from '../start/find-workspace.js';
-import { noWorkspace } from '../start/prepare.js';
-import { requesterOf } from '../start/requester.js';
-import { runStamps } from '../start/run-stamps.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
-import { typeOf } from '../status/terms.js';
+import { resolveWorkspaceAccount, checkWorkspaceAccount } from '../kinds/account.js';
+import { checkStoredState, fetchWorkspaceSlot } from '../kinds/workspace-look.js';
+import { durationMsOrDefault } from '../kinds/workspace.js';
+import { getLiveTfRun, getLiveWorkspace } from '../start/find-workspace.js';
+import { workspaceNotFound } from '../start/prepare.js';
+import { readVerifiedRequester } from '../start/requester.js';
+import { createRunStamps } from '../start/run-stamps.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
+import { normalizeRunType } from '../status/terms.js';
 import { NO_SERVER } from '../types.js';
 import type { CachedRun, IacDeps } from '../types.js';
-import { summaryOf } from './pin-summary.js';
-import { targetsOf, tasksOf } from './pinned-tasks.js';
-import type { Offered } from './pinned-tasks.js';
-import { sourcesOf } from './remote-data.js';
+import { summarizePin } from './pin-summary.js';
+import { selectNotificationTargets, selectRunTasks } from './pinned-tasks.js';
+import type { AvailableObjects } from './pinned-tasks.js';
+import { resolveRemoteDataSources } from './remote-data.js';
 
 /** Wraps a refusal as an activity result. */
-export const refused = ({ reason, message }: Refusal): Refused => ({ kind: 'refused', reason, message });
+export const toRefusedResult = ({ reason, message }: Refusal): TfRefusedAnswer => ({
+  kind: 'refused',
+  reason,
+  message,
+});
 
 /** Pins a run at the request of its verified workflow. */
 export async function pinRun(
   deps: IacDeps,
   found: CachedRun | undefined,
-): Promise<{ kind: 'pinned'; pin: PinSummary } | Refused> {
+): Promise<{ kind: 'pinned'; pin: PinSummary } | TfRefusedAnswer> {
   const { server } = deps;
-  if (server === undefined) return refused(NO_SERVER);
-  const run = found === undefined ? undefined : await liveRun(deps, found);
-  if (run === undefined) return refused({ reason: 'RunGone', message: 'the run was deleted' });
-  const known = await server.pinOf(run.metadata.uid ?? '');
-  if (known !== undefined) return { kind: 'pinned', pin: await summary(deps, known) };
+  if (server === undefined) return toRefusedResult(NO_SERVER);
+  const run = found === undefined ? undefined : await getLiveTfRun(deps, found);
+  if (run === undefined) return toRefusedResult({ reason: 'RunGone', message: 'the run was deleted' });
+  const existingPin = await server.pinOf(run.metadata.uid ?? '');
+  if (existingPin !== undefined) return { kind: 'pinned', pin: await summarizeWithStatus(deps, existingPin) };
   const refusal = await checkRun(deps, run);
-  if (refusal !== undefined) return refused(refusal);
+  if (refusal !== undefined) return toRefusedResult(refusal);
   const { namespace = '' } = run.metadata;
   const { name } = run.spec.workspaceRef;
-  const workspace = await liveWorkspace(deps, namespace, name);
-  if (workspace === undefined) return refused(noWorkspace(namespace, name));
-  const unfit =
+  const workspace = await getLiveWorkspace(deps, namespace, name);
+  if (workspace === undefined) return toRefusedResult(workspaceNotFound(namespace, name));
+  const workspaceRefusal =
     checkWorkspace(deps, workspace, run) ??
     // No turn is granted in this situation, and a grant that is sent by hand must not get a pin either (T9.5).
-    checkState(workspace, await slotOf(server, workspace));
-  if (unfit !== undefined) return refused(unfit);
-  const pin = await makePin(deps, run, workspace);
-  if ('reason' in pin) return refused(pin);
+    checkStoredState(workspace, await fetchWorkspaceSlot(server, workspace));
+  if (workspaceRefusal !== undefined) return toRefusedResult(workspaceRefusal);
+  const pin = await buildPin(deps, run, workspace);
+  if ('reason' in pin) return toRefusedResult(pin);
   try {
-    return { kind: 'pinned', pin: await summary(deps, await server.pin(pin)) };
+    return { kind: 'pinned', pin: await summarizeWithStatus(deps, await server.pin(pin)) };
   } catch (error) {
     // The server would reject the same pin again, for example because it has too many tasks.
-    if (error instanceof ServerRefused && NEVER_PINNED.has(error.reason))
-      return refused({ reason: 'NotPinned', message: `drover-server rejected the pin: ${error.message}` });
+    if (error instanceof ServerRefused && PERMANENT_PIN_REFUSALS.has(error.reason))
+      return toRefusedResult({
+        reason: 'NotPinned',
+        message: `drover-server rejected the pin: ${error.message}`,
+      });
     throw error;
   }
 }
 
 /** Rejection reasons for which a retry cannot succeed. */
-const NEVER_PINNED: ReadonlySet<string> = new Set(['BadRequest', 'TooLarge', 'UnknownOperation']);
+const PERMANENT_PIN_REFUSALS: ReadonlySet<string> = new Set(['BadRequest', 'TooLarge', 'UnknownOperation']);
 
 /** Adds the workspace's current status, because resources in doubt may have been resolved since the pin. */
-async function summary(deps: IacDeps, pin: RunPin): Promise<PinSummary> {
-  const workspace = await liveWorkspace(deps, pin.namespace, pin.workspaceName);
+async function summarizeWithStatus(deps: IacDeps, pin: RunPin): Promise<PinSummary> {
+  const workspace = await getLiveWorkspace(deps, pin.namespace, pin.workspaceName);
   const { inDoubt = [], drift } = workspace?.status ?? {};
   const knownDrift = drift?.hasDrift === true ? drift.digest : undefined;
   return {
-    ...summaryOf(pin),
+    ...summarizePin(pin),
     ...(inDoubt.length > 0 && { inDoubt: inDoubt.map(({ address }) => address) }),
     ...(knownDrift !== undefined && { knownDrift }),
   };
@@ -86,9 +93,9 @@ async function checkRun(deps: IacDeps, run: CachedRun): Promise<Refusal | undefi
   const { metadata, status } = run;
   if (metadata.deletionTimestamp !== undefined)
     return { reason: 'RunDeleted', message: 'the run is being deleted' };
-  if (isEnd(status?.phase)) return { reason: 'RunOver', message: `the run is ${status?.phase}` };
+  if (isTerminalRunPhase(status?.phase)) return { reason: 'RunOver', message: `the run is ${status?.phase}` };
   if (!deps.settings.isVerified || !deps.isAdmitted(metadata.namespace ?? '')) return undefined;
-  const stamp = await runStamps(deps.sealer).judge(run);
+  const stamp = await createRunStamps(deps.sealer).verify(run);
   switch (stamp.kind) {
     case 'admitted':
       return undefined;
@@ -113,7 +120,7 @@ function checkWorkspace(
   }
   const problems = workspaceProblems(spec);
   if (problems.length > 0) return { reason: 'InvalidSpec', message: describeProblems(problems) };
-  return checkPlanOnly(spec, run, metadata.name) ?? checkAccount(spec, settings);
+  return checkPlanOnly(spec, run, metadata.name) ?? checkWorkspaceAccount(spec, settings);
 }
 
 /** Rejects a run that applies if the workspace is `planOnly`. */
@@ -122,7 +129,7 @@ export function checkPlanOnly(
   { spec }: Pick<CachedRun, 'spec'>,
   workspace: string,
 ): Refusal | undefined {
-  return planOnly === true && typeOf(spec) === 'plan_and_apply'
+  return planOnly === true && normalizeRunType(spec) === 'plan_and_apply'
     ? {
         reason: 'PlanOnly',
         message: `spec.type: is plan_and_apply, but workspace "${workspace}" has planOnly set; use plan_only or drift_check`,
@@ -130,17 +137,17 @@ export function checkPlanOnly(
     : undefined;
 }
 
-async function makePin(deps: IacDeps, run: CachedRun, workspace: Workspace): Promise<RunPin | Refusal> {
+async function buildPin(deps: IacDeps, run: CachedRun, workspace: Workspace): Promise<RunPin | Refusal> {
   const { metadata, spec } = run;
   const { uid = '', namespace = '', name, creationTimestamp = '' } = metadata;
-  const tasks = tasksOf(workspace.spec, await offered<RunTask>(deps, 'RunTask', namespace));
+  const tasks = selectRunTasks(workspace.spec, await listAvailable<RunTask>(deps, 'RunTask', namespace));
   if ('reason' in tasks) return tasks;
-  const remoteData = await sourcesOf(deps, workspace);
+  const remoteData = await resolveRemoteDataSources(deps, workspace);
   if ('reason' in remoteData) return remoteData;
-  const targets = await offered<NotificationTarget>(deps, 'NotificationTarget', namespace);
-  const type = typeOf(spec);
-  const { user = '', groups = [] } = requesterOf(deps, run) ?? {};
-  const account = accountOf(workspace.spec, deps.settings);
+  const targets = await listAvailable<NotificationTarget>(deps, 'NotificationTarget', namespace);
+  const type = normalizeRunType(spec);
+  const { user = '', groups = [] } = readVerifiedRequester(deps, run) ?? {};
+  const account = resolveWorkspaceAccount(workspace.spec, deps.settings);
   const { agentPool, executionMode = 'local', workdir = '' } = workspace.spec;
   const { engine = 'terraform', terraformVersion = 'latest' } = workspace.spec;
   const { description } = spec;
@@ -159,8 +166,8 @@ async function makePin(deps: IacDeps, run: CachedRun, workspace: Workspace): Pro
     replace: spec.replace ?? [],
     engine: { name: engine, version: terraformVersion },
     ...(agentPool !== undefined && { agentPool }),
-    planTimeoutMs: msOf(workspace.spec.planTimeout, '1h'),
-    applyTimeoutMs: msOf(workspace.spec.applyTimeout, '24h'),
+    planTimeoutMs: durationMsOrDefault(workspace.spec.planTimeout, '1h'),
+    applyTimeoutMs: durationMsOrDefault(workspace.spec.applyTimeout, '24h'),
     killAfterMs: deps.settings.killAfterMs,
     about: {
       requester: user,
@@ -169,14 +176,14 @@ async function makePin(deps: IacDeps, run: CachedRun, workspace: Workspace): Pro
     },
     // Run tasks do not apply to drift checks (T4.1).
     tasks: type === 'drift_check' ? [] : tasks,
-    notifications: targetsOf(workspace.spec, targets),
+    notifications: selectNotificationTargets(workspace.spec, targets),
     specs: {
       workspace: workspace.spec,
       run: spec,
       remoteData,
       requester: { user, groups },
       ...(account !== undefined && { account }),
-      triggers: type === 'plan_and_apply' ? triggersOf(deps, workspace) : [],
+      triggers: type === 'plan_and_apply' ? pinTriggers(deps, workspace) : [],
     },
   };
 }
@@ -185,7 +192,11 @@ async function makePin(deps: IacDeps, run: CachedRun, workspace: Workspace): Pro
  * Lists objects in the workspace's namespace and the global namespace. Reads live, so that a newly created gate
  * applies.
  */
-async function offered<T>(deps: IacDeps, kind: string, namespace: string): Promise<Offered<T>> {
+async function listAvailable<T>(
+  deps: IacDeps,
+  kind: string,
+  namespace: string,
+): Promise<AvailableObjects<T>> {
   const { globalNamespace } = deps.settings;
   const list = async (of: string): Promise<T[]> =>
     (await deps.kube.list<T>({ apiVersion: TERRAFORM_API, kind }, { namespace: of })).items;
@@ -194,7 +205,7 @@ async function offered<T>(deps: IacDeps, kind: string, namespace: string): Promi
 }
 
 /** Permissions and cycles are checked again when a trigger fires. */
-function triggersOf({ caches }: IacDeps, { metadata }: Workspace): PinnedTrigger[] {
+function pinTriggers({ caches }: IacDeps, { metadata }: Workspace): PinnedTrigger[] {
   const { namespace: own = '', name } = metadata;
   return caches.triggers
     .list()

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import type { RunTask } from '../../../api/terraform/schema/run-task.js';
 import type { NotificationTarget } from '../../../api/terraform/schema/notification-target.js';
-import { targetsOf, tasksOf } from './pinned-tasks.js';
+import { selectNotificationTargets, selectRunTasks } from './pinned-tasks.js';
 
 const task = (namespace: string, name: string, spec: Partial<RunTask['spec']> = {}): RunTask => ({
   metadata: { namespace, name },
   spec: { endpointUrl: `https://${name}.example.com/`, ...spec },
 });
-const tasks = (...given: Parameters<typeof tasksOf>): string[] => {
-  const found = tasksOf(...given);
+const tasks = (...given: Parameters<typeof selectRunTasks>): string[] => {
+  const found = selectRunTasks(...given);
   if ('reason' in found) return [found.reason];
   return found.map(
     ({ namespace, name, enforcementLevel, enabled }) =>
@@ -64,7 +64,7 @@ it('notification targets follow the same rule and get their defaults [T1.4]', ()
     metadata: { namespace, name },
     spec: { notificationType: 'webhook', endpointUrl: 'https://chat.example.com/', isGlobal },
   });
-  const found = targetsOf(
+  const found = selectNotificationTargets(
     { notifications: [{ name: 'chat', enabled: false }, { name: 'gone' }] },
     {
       own: [target('app', 'mail', true)],

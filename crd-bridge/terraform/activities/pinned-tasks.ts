@@ -7,13 +7,13 @@ import type { RunTask } from '../../../api/terraform/schema/run-task.js';
 import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
 
 /** The objects of a kind in the workspace's namespace, and in the global namespace if that is a different one. */
-export interface Offered<T> {
+export interface AvailableObjects<T> {
   own: readonly T[];
   platform: readonly T[];
 }
 
-const TASK = { timeoutSeconds: 600, maxRunSeconds: 3600 } as const;
-const TARGET = { retryCount: 3, retryIntervalSeconds: 30, timeoutSeconds: 30 } as const;
+const TASK_DEFAULTS = { timeoutSeconds: 600, maxRunSeconds: 3600 } as const;
+const TARGET_DEFAULTS = { retryCount: 3, retryIntervalSeconds: 30, timeoutSeconds: 30 } as const;
 
 /**
  * Selects the tasks of a run. A workspace entry overrides a global task of the same name, even if the entry is
@@ -21,14 +21,14 @@ const TARGET = { retryCount: 3, retryIntervalSeconds: 30, timeoutSeconds: 30 } a
  *
  * @returns a refusal if a mandatory entry names a task that does not exist
  */
-export function tasksOf(
+export function selectRunTasks(
   spec: Pick<WorkspaceSpec, 'runTasks'>,
-  { own, platform }: Offered<RunTask>,
+  { own, platform }: AvailableObjects<RunTask>,
 ): PinnedRunTask[] | Refusal {
   const entries = spec.runTasks ?? [];
   const named: PinnedRunTask[] = [];
   for (const { name, stages, enforcementLevel = 'advisory', enabled = true } of entries) {
-    const task = namedOf(own, platform, name);
+    const task = findByName(own, platform, name);
     if (task !== undefined) {
       const isOn = enabled && task.spec.enabled !== false;
       named.push(pinTask(task, { stages, enforcementLevel, enabled: isOn }));
@@ -61,7 +61,7 @@ export function tasksOf(
 const keyOf = ({ namespace, name }: { namespace: string; name: string }): string => `${namespace}/${name}`;
 
 /** Resolves an entry's name in the workspace's namespace first, then among the platform's global objects. */
-const namedOf = <T extends { metadata: { name: string }; spec: { isGlobal?: boolean | undefined } }>(
+const findByName = <T extends { metadata: { name: string }; spec: { isGlobal?: boolean | undefined } }>(
   own: readonly T[],
   platform: readonly T[],
   name: string,
@@ -80,8 +80,8 @@ function pinTask(
     endpointUrl,
     ...as,
     overridable,
-    timeoutSeconds: spec.timeoutSeconds ?? TASK.timeoutSeconds,
-    maxRunSeconds: spec.maxRunSeconds ?? TASK.maxRunSeconds,
+    timeoutSeconds: spec.timeoutSeconds ?? TASK_DEFAULTS.timeoutSeconds,
+    maxRunSeconds: spec.maxRunSeconds ?? TASK_DEFAULTS.maxRunSeconds,
     ...(hmacKeySecretRef !== undefined && { hmacKeySecretRef }),
     ...(serviceAccountName !== undefined && { serviceAccountName }),
   };
@@ -91,13 +91,13 @@ function pinTask(
  * Selects a run's targets by the same rule. An entry whose target does not exist is skipped, because nothing waits for
  * it.
  */
-export function targetsOf(
+export function selectNotificationTargets(
   spec: Pick<WorkspaceSpec, 'notifications'>,
-  { own, platform }: Offered<NotificationTarget>,
+  { own, platform }: AvailableObjects<NotificationTarget>,
 ): PinnedTarget[] {
   const entries = spec.notifications ?? [];
   const named = entries.flatMap(({ name, events, enabled = true }) => {
-    const target = namedOf(own, platform, name);
+    const target = findByName(own, platform, name);
     return target === undefined ? [] : [pinTarget(target, events, enabled)];
   });
   const names = new Set(entries.map(({ name }) => name));
@@ -125,8 +125,8 @@ function pinTarget(
     ...(customHeaders !== undefined && { customHeaders }),
     events: [...(events ?? DEFAULT_EVENTS)],
     enabled: isEnabled && spec.enabled !== false,
-    retryCount: spec.retryCount ?? TARGET.retryCount,
-    retryIntervalSeconds: spec.retryIntervalSeconds ?? TARGET.retryIntervalSeconds,
-    timeoutSeconds: spec.timeoutSeconds ?? TARGET.timeoutSeconds,
+    retryCount: spec.retryCount ?? TARGET_DEFAULTS.retryCount,
+    retryIntervalSeconds: spec.retryIntervalSeconds ?? TARGET_DEFAULTS.retryIntervalSeconds,
+    timeoutSeconds: spec.timeoutSeconds ?? TARGET_DEFAULTS.timeoutSeconds,
   };
 }

@@ -1,20 +1,20 @@
 /** Handles a `resolve` request, in which a user confirms that the workspace matches its state (T8.8, T9.5). */
-import { readIacRequest } from '../../../api/terraform/requests.js';
+import { parseIacRequest } from '../../../api/terraform/requests.js';
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
 import type { RequestOutcome } from '../../../workflows/terraform/contract.js';
 import { refOf } from '../../core/object-ref.js';
 import { readRequests } from '../../core/requests.js';
 import { WORKSPACE_REQUESTS } from '../kinds/workspace.js';
-import { wentBack, withSlot } from '../kinds/workspace-look.js';
+import { detectStateRegression, withSlotStatus } from '../kinds/workspace-look.js';
 import type { IacServer } from '../server.js';
-import { keepUnverified } from './run-requests.js';
+import { recordUnverifiedRequest } from './run-requests.js';
 import type { IacDeps } from '../types.js';
 
 /**
  * Frees a slot that is reserved for recovery, accepts a store that has an older state, and declines the state of a
  * former workspace.
  */
-export async function resolveWorkspace(
+export async function handleResolveRequest(
   deps: IacDeps,
   server: IacServer,
   { workspace, id }: { workspace: Workspace; id: string },
@@ -26,19 +26,19 @@ export async function resolveWorkspace(
     sealer: deps.sealer,
     allowUnverified,
   });
-  const asked = requests.find((each) => each.id === id);
-  if (asked === undefined)
+  const requested = requests.find((each) => each.id === id);
+  if (requested === undefined)
     return {
       kind: 'refused',
       reason: 'Unverified',
       message: `request "${id}" is not recorded on the workspace; submit requests as annotations, with the admission webhook enabled`,
     };
-  const record = await keepUnverified(
+  const record = await recordUnverifiedRequest(
     deps,
     { cache: deps.caches.workspaces, object: workspace, rules: WORKSPACE_REQUESTS },
-    asked,
+    requested,
   );
-  const read = readIacRequest(record.verb, record.text);
+  const read = parseIacRequest(record.verb, record.text);
   if (read.kind === 'bad' || read.request.verb !== 'resolve')
     return {
       kind: 'refused',
@@ -48,17 +48,17 @@ export async function resolveWorkspace(
   const slot = await server.slot(uid);
   const { held, turn } = slot;
   // A request can be redelivered, so one that predates this recovery must not apply to it.
-  const isOld = held?.kind === 'recovery' && record.at !== '' && record.at < held.since;
-  const isFreed = held?.kind === 'recovery' && !isOld;
-  const now = isFreed ? await server.free(uid, turn) : slot;
-  if (slot.former !== undefined && isAbout('FormerState', workspace.status, record.at))
+  const isStale = held?.kind === 'recovery' && record.at !== '' && record.at < held.since;
+  const isFreed = held?.kind === 'recovery' && !isStale;
+  const currentSlot = isFreed ? await server.free(uid, turn) : slot;
+  if (slot.former !== undefined && wasRequestedDuring('FormerState', workspace.status, record.at))
     await server.startEmpty(uid);
-  if (!isOld) {
+  if (!isStale) {
     await deps.writer.status(deps.caches.workspaces, refOf(workspace), ({ status }) => {
       const isBack =
-        wentBack(status, now) !== undefined &&
-        !['StateWentBack', 'FormerState'].some((reason) => isAbout(reason, status, record.at));
-      const { inDoubt: _, ...rest } = withSlot(status, now, { isBack });
+        detectStateRegression(status, currentSlot) !== undefined &&
+        !['StateWentBack', 'FormerState'].some((reason) => wasRequestedDuring(reason, status, record.at));
+      const { inDoubt: _, ...rest } = withSlotStatus(status, currentSlot, { isBack });
       return rest;
     });
   }
@@ -76,7 +76,7 @@ export async function resolveWorkspace(
 }
 
 /** Whether the Ready condition already had this reason when the request was made. */
-function isAbout(reason: string, status: WorkspaceStatus | undefined, at: string): boolean {
+function wasRequestedDuring(reason: string, status: WorkspaceStatus | undefined, at: string): boolean {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   return ready?.reason === reason && (at === '' || at >= ready.lastTransitionTime);
 }

@@ -4,37 +4,37 @@ import { parseOperationId } from '../../../api/terraform/operation-terms.js';
 import type { TfRunBridgeActivities } from '../../../workflows/terraform/contract-bridge.js';
 import type { TerraformRunStatus } from '../../../api/terraform/schema/run.js';
 import { findCondition } from '../../core/conditions.js';
-import type { IacAuthority } from '../review/authority.js';
-import { queuedRun, runsAhead } from '../start/order.js';
-import { tellWorkspace } from '../status/tell-workspace.js';
-import type { RunVouching } from '../status/vouching.js';
+import type { IacAuthorizer } from '../review/authority.js';
+import { toQueuedRun, listRunsAhead } from '../start/order.js';
+import { signalWorkspace } from '../status/tell-workspace.js';
+import type { TfRunCallerVerifier } from '../status/vouching.js';
 import type { IacDeps } from '../types.js';
-import { autoPermit, confirmRequest } from './confirm.js';
-import { followUp } from './follow-up.js';
+import { autoPermitApply, confirmRunRequest } from './confirm.js';
+import { createFollowUpRun } from './follow-up.js';
 import { pinRun } from './pin.js';
 
-export function createRunActivities(
+export function createTfRunBridgeActivities(
   deps: IacDeps,
-  { vouching, authority }: { vouching: RunVouching; authority: IacAuthority },
+  { verifier, authority }: { verifier: TfRunCallerVerifier; authority: IacAuthorizer },
 ): TfRunBridgeActivities {
   return {
-    tfPin: async ({ object }) => pinRun(deps, await vouching.vouch(object)),
+    tfPin: async ({ object }) => pinRun(deps, await verifier.verify(object)),
     async tfTellWorkspace({ object, signal }) {
-      const found = await vouching.vouch(object);
+      const found = await verifier.verify(object);
       if (found === undefined) return { kind: 'gone' };
       // Workflows request their turns in any order, especially after a worker crash, so each also enqueues the runs
       // ahead of it.
-      const ahead = (signal === 'enqueue' ? runsAhead(deps, found) : [])
+      const ahead = (signal === 'enqueue' ? listRunsAhead(deps, found) : [])
         .filter(({ status }) => status?.temporal !== undefined && !isQueued(status))
-        .map((other) => queuedRun(deps, other));
-      return { kind: await tellWorkspace(deps, found, signal, { ...queuedRun(deps, found), ahead }) };
+        .map((other) => toQueuedRun(deps, other));
+      return { kind: await signalWorkspace(deps, found, signal, { ...toQueuedRun(deps, found), ahead }) };
     },
     tfConfirmRequest: async ({ object, id, context }) =>
-      confirmRequest(deps, await vouching.vouch(object), { id, context }),
+      confirmRunRequest(deps, await verifier.verify(object), { id, context }),
     tfAutoPermit: async ({ object, inDoubtCreated }) =>
-      autoPermit(deps, await vouching.vouch(object), { inDoubtCreated }),
+      autoPermitApply(deps, await verifier.verify(object), { inDoubtCreated }),
     async tfStopPlan({ object, operation, order, reason }) {
-      await vouching.vouch(object);
+      await verifier.verify(object);
       const parsed = parseOperationId(operation);
       if (parsed?.run !== object.uid || parsed.kind !== 'plan')
         throw ApplicationFailure.nonRetryable(
@@ -49,7 +49,7 @@ export function createRunActivities(
       );
     },
     tfCreateRun: async ({ object, create }) =>
-      followUp(deps, authority, await vouching.vouch(object), create),
+      createFollowUpRun(deps, authority, await verifier.verify(object), create),
   };
 }
 

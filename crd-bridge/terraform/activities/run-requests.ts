@@ -2,7 +2,7 @@
 import type { KubeMeta } from '../../../kube/object.js';
 import type { Cacheable, Informer } from '../../../kube/informer.js';
 import { refOf } from '../../core/object-ref.js';
-import { readRequests, UNVERIFIED_USER, withUnverified } from '../../core/requests.js';
+import { readRequests, UNVERIFIED_USER, withUnverifiedRequest } from '../../core/requests.js';
 import type { FoundRequests, RequestRecord, RequestRules } from '../../core/requests.js';
 import { RUN_REQUESTS } from '../review/run-requests.js';
 import type { IacDeps } from '../types.js';
@@ -26,16 +26,16 @@ export const readRunRequests = (
  *
  * @returns the request as recorded
  */
-export async function keepUnverified<T extends Cacheable>(
+export async function recordUnverifiedRequest<T extends Cacheable>(
   { writer, sealer, now }: Pick<IacDeps, 'writer' | 'sealer' | 'now'>,
   { cache, object, rules }: { cache: Informer<T>; object: T; rules: RequestRules },
   record: RequestRecord,
 ): Promise<RequestRecord> {
   if (record.user !== UNVERIFIED_USER || record.at !== '') return record;
-  const asked = { ...record, at: now().toISOString() };
+  const timestamped = { ...record, at: now().toISOString() };
   await writer.metadata(cache, refOf(object), ({ metadata }) => {
-    const annotations = withUnverified(metadata, asked, { rules, sealer });
+    const annotations = withUnverifiedRequest(metadata, timestamped, { rules, sealer });
     return annotations === undefined ? undefined : { annotations };
   });
-  return asked;
+  return timestamped;
 }

@@ -8,10 +8,10 @@ import type { RunPin, SlotView } from '../../../api/terraform/run-pin.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import type { MirrorEnvelope } from '../../../workflows/core/contract.js';
-import type { EntitySaid } from '../../../workflows/core/contract-entity.js';
+import type { EntityMessage } from '../../../workflows/core/contract-entity.js';
 import type {
   TfWorkspaceBridgeActivities,
-  WorkspaceFound,
+  ObservedWorkspace,
 } from '../../../workflows/terraform/contract-bridge.js';
 import { runWorkflowId } from '../../../workflows/terraform/contract.js';
 import type {
@@ -21,62 +21,62 @@ import type {
   RequestOutcome,
   RunType,
 } from '../../../workflows/terraform/contract.js';
-import { checkState, slotOf } from '../kinds/workspace-look.js';
-import { afterGone, afterRun } from '../status/after-run.js';
-import { liveRun, liveWorkspace } from '../start/find-workspace.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
-import { isWaiting, typeOf } from '../status/terms.js';
-import { endRun } from '../status/write-run.js';
+import { checkStoredState, fetchWorkspaceSlot } from '../kinds/workspace-look.js';
+import { finalizeDeletedRun, finalizeEndedRun } from '../status/after-run.js';
+import { getLiveTfRun, getLiveWorkspace } from '../start/find-workspace.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
+import { isWaitingForTurn, normalizeRunType } from '../status/terms.js';
+import { writeTfRunEnd } from '../status/write-run.js';
 import { NO_SERVER } from '../types.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import type { IacServer } from '../server.js';
 import { createDriftRun } from './drift-run.js';
-import { reconcile } from './follow-up.js';
-import { resolveWorkspace } from './resolve.js';
-import { queuedRun } from '../start/order.js';
+import { createReconcileRun } from './follow-up.js';
+import { handleResolveRequest } from './resolve.js';
+import { toQueuedRun } from '../start/order.js';
 
 /** @param verify authenticates the caller in the same way as the workspace mirror */
-export function createWorkspaceActivities(
+export function createTfWorkspaceBridgeActivities(
   deps: IacDeps,
-  vouch: (said: MirrorEnvelope) => Promise<void>,
+  verify: (envelope: MirrorEnvelope) => Promise<void>,
 ): TfWorkspaceBridgeActivities {
-  async function open<T>(
-    said: MirrorEnvelope<EntitySaid<T>>,
+  async function openEnvelope<T>(
+    envelope: MirrorEnvelope<EntityMessage<T>>,
   ): Promise<{ workspace: Workspace; content: T; server: IacServer }> {
-    await vouch(said);
-    const { namespace, name, uid } = said.object;
-    const workspace = await liveWorkspace(deps, namespace, name);
+    await verify(envelope);
+    const { namespace, name, uid } = envelope.object;
+    const workspace = await getLiveWorkspace(deps, namespace, name);
     if (workspace?.metadata.uid !== uid || workspace === undefined)
       throw ApplicationFailure.nonRetryable(
         `workspace ${namespace}/${name} no longer exists`,
         'WorkspaceGone',
       );
     if (deps.server === undefined) throw ApplicationFailure.retryable(NO_SERVER.message, NO_SERVER.reason);
-    return { workspace, content: said.update.content, server: deps.server };
+    return { workspace, content: envelope.update.content, server: deps.server };
   }
 
-  async function conclude(run: CachedRun): Promise<void> {
-    await afterRun(deps, run);
-    if (run.status?.phase === 'apply_unknown') await reconcile(deps, run);
+  async function finishRun(run: CachedRun): Promise<void> {
+    await finalizeEndedRun(deps, run);
+    if (run.status?.phase === 'apply_unknown') await createReconcileRun(deps, run);
   }
 
   return {
-    async tfLookAtWorkspace(said) {
-      const { workspace, server } = await open(said);
-      return lookAt(deps, server, workspace);
+    async tfLookAtWorkspace(envelope) {
+      const { workspace, server } = await openEnvelope(envelope);
+      return readWorkspaceSnapshot(deps, server, workspace);
     },
-    async tfConfirmWorkspaceRequest(said): Promise<RequestOutcome & { request?: 'resolve' }> {
-      const { workspace, content, server } = await open(said);
-      return resolveWorkspace(deps, server, { workspace, id: content.id });
+    async tfConfirmWorkspaceRequest(envelope): Promise<RequestOutcome & { request?: 'resolve' }> {
+      const { workspace, content, server } = await openEnvelope(envelope);
+      return handleResolveRequest(deps, server, { workspace, id: content.id });
     },
-    async tfConfirmClosed(said) {
-      const { workspace, content, server } = await open(said);
-      return confirmClosed(deps, server, { workspace, said: content });
+    async tfConfirmClosed(envelope) {
+      const { workspace, content, server } = await openEnvelope(envelope);
+      return confirmClosed(deps, server, { workspace, reported: content });
     },
-    async tfStopPlans(said) {
-      const { workspace, content, server } = await open(said);
+    async tfStopPlans(envelope) {
+      const { workspace, content, server } = await openEnvelope(envelope);
       const { run, order, how } = content;
-      if ((await confirmClosed(deps, server, { workspace, said: content })).kind !== 'closed') return;
+      if ((await confirmClosed(deps, server, { workspace, reported: content })).kind !== 'closed') return;
       const reason = `the run's workflow has closed: ${how}`;
       const control: ControlRequest =
         order === 'kill'
@@ -85,26 +85,26 @@ export function createWorkspaceActivities(
       for (let n = 1; (await server.control(operationId(run, { kind: 'plan', n }), control)) !== undefined;)
         n += 1;
     },
-    async tfEndRun(said) {
-      const { workspace, content } = await open(said);
-      const run = await ownRun(deps, workspace, content.run.name, content.run.uid);
+    async tfEndRun(envelope) {
+      const { workspace, content } = await openEnvelope(envelope);
+      const run = await getWorkspaceRun(deps, workspace, content.run.name, content.run.uid);
       if (run === undefined) {
-        await afterGone(deps, content.run);
+        await finalizeDeletedRun(deps, content.run);
         return;
       }
-      if (!isEnd(run.status?.phase)) {
+      if (!isTerminalRunPhase(run.status?.phase)) {
         const found = await deps.runs.describe(workflowIdOf(deps, run));
         if (found?.state === 'Running')
           throw ApplicationFailure.nonRetryable(`run ${content.run.name} is still running`, 'RunGoesOn');
         const { run: ref, ...end } = content;
-        const ended = await endRun(deps, ref, end);
-        if (ended !== undefined) await conclude(ended);
+        const ended = await writeTfRunEnd(deps, ref, end);
+        if (ended !== undefined) await finishRun(ended);
         return;
       }
-      await conclude(run);
+      await finishRun(run);
     },
-    async tfCreateDriftRun(said) {
-      const { workspace, content, server } = await open(said);
+    async tfCreateDriftRun(envelope) {
+      const { workspace, content, server } = await openEnvelope(envelope);
       return createDriftRun(deps, server, { workspace, at: content.at });
     },
   };
@@ -119,12 +119,12 @@ const workflowIdOf = (
 async function confirmClosed(
   deps: IacDeps,
   server: IacServer,
-  { workspace, said }: { workspace: Workspace; said: ClosedRun },
+  { workspace, reported }: { workspace: Workspace; reported: ClosedRun },
 ): ReturnType<TfWorkspaceBridgeActivities['tfConfirmClosed']> {
   const { uid = '', namespace } = workspace.metadata;
-  const run = await ownRun(deps, workspace, said.name, said.run);
-  const pin = await server.pinOf(said.run);
-  const place = placeOf(pin);
+  const run = await getWorkspaceRun(deps, workspace, reported.name, reported.run);
+  const pin = await server.pinOf(reported.run);
+  const place = executionPlaceOf(pin);
   const closed = (type: RunType, former?: FormerWorkspace) =>
     ({
       kind: 'closed',
@@ -132,24 +132,24 @@ async function confirmClosed(
       ...(place !== undefined && { place }),
       ...(former !== undefined && { former }),
     }) as const;
-  if (run === undefined || isEnd(run.status?.phase)) {
-    const lost = await lostHolder(deps, server, (await server.slot(uid)).held);
-    return lost?.run === said.run && pin !== undefined ? closed(pin.type) : { kind: 'over' };
+  if (run === undefined || isTerminalRunPhase(run.status?.phase)) {
+    const lost = await findLostSlotHolder(deps, server, (await server.slot(uid)).held);
+    return lost?.run === reported.run && pin !== undefined ? closed(pin.type) : { kind: 'over' };
   }
   const found = await deps.runs.describe(workflowIdOf(deps, run));
   if (found?.state === 'Running') return { kind: 'alive' };
   const isFormer = pin !== undefined && pin.workspace !== uid && pin.namespace === namespace;
-  return closed(typeOf(run.spec), isFormer ? await formerOf(server, pin) : undefined);
+  return closed(normalizeRunType(run.spec), isFormer ? await findFormerWorkspace(server, pin) : undefined);
 }
 
 /** Returns the workspace that a run was pinned to before a new workspace was created with the same name. */
-async function formerOf(server: IacServer, { workspace, run }: RunPin): Promise<FormerWorkspace> {
+async function findFormerWorkspace(server: IacServer, { workspace, run }: RunPin): Promise<FormerWorkspace> {
   const { held, turn } = await server.slot(workspace);
   return { uid: workspace, ...(held?.kind === 'run' && held.holder === run && { turn }) };
 }
 
 /** Returns where a run's operations execute. */
-function placeOf(pin: RunPin | undefined): ExecutionPlace | undefined {
+function executionPlaceOf(pin: RunPin | undefined): ExecutionPlace | undefined {
   switch (pin?.executionMode) {
     case 'local':
     case 'k8s':
@@ -162,33 +162,37 @@ function placeOf(pin: RunPin | undefined): ExecutionPlace | undefined {
 }
 
 /** Reads a run live, provided that it belongs to this workspace. */
-async function ownRun(
+async function getWorkspaceRun(
   deps: IacDeps,
   { metadata: { namespace = '', name: workspace } }: Workspace,
   name: string,
   uid: string,
 ): Promise<CachedRun | undefined> {
-  const run = await liveRun(deps, { metadata: { namespace, name, uid } });
+  const run = await getLiveTfRun(deps, { metadata: { namespace, name, uid } });
   return run?.spec.workspaceRef.name === workspace ? run : undefined;
 }
 
 /** Reads the starting point of a new epoch: a live list of runs and the workspace's record in the store (T3.5). */
-async function lookAt(deps: IacDeps, server: IacServer, workspace: Workspace): Promise<WorkspaceFound> {
+async function readWorkspaceSnapshot(
+  deps: IacDeps,
+  server: IacServer,
+  workspace: Workspace,
+): Promise<ObservedWorkspace> {
   const { namespace = '', name } = workspace.metadata;
-  const slot = await slotOf(server, workspace);
+  const slot = await fetchWorkspaceSlot(server, workspace);
   const { items } = await deps.kube.list<CachedRun>(
     { apiVersion: TERRAFORM_API, kind: 'TerraformRun' },
     { namespace, fieldSelector: `spec.workspaceRef.name=${name}` },
   );
   const runs = items
-    .filter(({ status }) => !isEnd(status?.phase) && status?.temporal !== undefined)
-    .map((run) => ({ ...queuedRun(deps, run), isGranted: isGranted(run, slot.held) }))
+    .filter(({ status }) => !isTerminalRunPhase(status?.phase) && status?.temporal !== undefined)
+    .map((run) => ({ ...toQueuedRun(deps, run), isGranted: isGranted(run, slot.held) }))
     .toSorted(
       (one, other) => one.createdAt.localeCompare(other.createdAt) || one.run.localeCompare(other.run),
     );
   const { state, held, turn } = slot;
-  const lost = await lostHolder(deps, server, held);
-  const blocked = checkState(workspace, slot);
+  const lost = await findLostSlotHolder(deps, server, held);
+  const blocked = checkStoredState(workspace, slot);
   const { lastCheckAt } = workspace.status?.drift ?? {};
   return {
     runs,
@@ -212,7 +216,7 @@ async function lookAt(deps: IacDeps, server: IacServer, workspace: Workspace): P
  * is running for it. This happens after a forced deletion, when the workflow is terminated or lost with Temporal's
  * data, or when the cluster is restored (T16.3).
  */
-async function lostHolder(
+async function findLostSlotHolder(
   deps: IacDeps,
   server: IacServer,
   held: SlotView['held'],
@@ -222,9 +226,9 @@ async function lostHolder(
   const pin = await server.pinOf(uid);
   if (pin === undefined) return undefined;
   const object = { namespace: pin.namespace, name: pin.runName, uid };
-  const live = await liveRun(deps, { metadata: object });
+  const live = await getLiveTfRun(deps, { metadata: object });
   // An unfinished run is reported by the run controller instead.
-  if (live !== undefined && !isEnd(live.status?.phase)) return undefined;
+  if (live !== undefined && !isTerminalRunPhase(live.status?.phase)) return undefined;
   const workflowId = runWorkflowId(deps.cluster, object);
   const found = await deps.runs.describe(workflowId);
   return found?.state === 'Running' ? undefined : { run: uid, name: pin.runName, workflowId, how: 'lost' };
@@ -235,6 +239,6 @@ const isGranted = (
   { metadata, status, spec }: CachedRun,
   held: { kind: string; holder: string } | undefined,
 ): boolean =>
-  typeOf(spec) === 'plan_and_apply'
+  normalizeRunType(spec) === 'plan_and_apply'
     ? held?.kind === 'run' && held.holder === metadata.uid
-    : !isWaiting(status);
+    : !isWaitingForTurn(status);

@@ -6,17 +6,17 @@ import type { IacSettings } from '../types.js';
  * Returns the ServiceAccount used to read a workspace's inputs. Undefined means the worker's own identity, if the
  * installation allows it.
  */
-export const accountOf = (
+export const resolveWorkspaceAccount = (
   { serviceAccountName }: Pick<WorkspaceSpec, 'serviceAccountName'>,
   { defaultServiceAccount }: IacSettings,
 ): string | undefined => serviceAccountName ?? defaultServiceAccount;
 
 /** Either the workspace or the bridge's settings must name a ServiceAccount (semantics S1.5). */
-export function checkAccount(
+export function checkWorkspaceAccount(
   spec: Pick<WorkspaceSpec, 'serviceAccountName'>,
   settings: IacSettings,
 ): Refusal | undefined {
-  if (accountOf(spec, settings) !== undefined || settings.controllerIdentity) return undefined;
+  if (resolveWorkspaceAccount(spec, settings) !== undefined || settings.controllerIdentity) return undefined;
   return {
     reason: 'NoServiceAccount',
     message:

@@ -4,7 +4,7 @@ import type { Condition } from '../../../api/core/schema.js';
 import { setCondition } from '../../core/conditions.js';
 
 /** The reason that an object is not ready, or undefined if it is ready. */
-export type Unready = Refusal | undefined;
+export type NotReadyReason = Refusal | undefined;
 
 interface Status {
   observedGeneration?: number;
@@ -12,21 +12,21 @@ interface Status {
 }
 
 /** Returns the status with an updated `Ready` condition, or undefined if nothing changed. Pure. */
-export function withReady<S extends Status>(
+export function withReadyCondition<S extends Status>(
   { status, metadata }: { status?: S; metadata: { generation?: number } },
-  unready: Unready,
+  notReady: NotReadyReason,
   now: string,
 ): S | undefined {
   const { generation } = metadata;
   const observed = generation === undefined ? {} : { observedGeneration: generation };
-  const { reason, message } = unready ?? { reason: 'Valid', message: 'ready for use' };
-  const known = status?.conditions?.find(({ type }) => type === 'Ready');
-  const value = unready === undefined ? 'True' : 'False';
+  const { reason, message } = notReady ?? { reason: 'Valid', message: 'ready for use' };
+  const current = status?.conditions?.find(({ type }) => type === 'Ready');
+  const value = notReady === undefined ? 'True' : 'False';
   const isSame =
-    known?.status === value &&
-    known.reason === reason &&
-    known.message === message &&
-    known.observedGeneration === generation &&
+    current?.status === value &&
+    current.reason === reason &&
+    current.message === message &&
+    current.observedGeneration === generation &&
     status?.observedGeneration === generation;
   if (isSame) return undefined;
   const condition = { type: 'Ready', status: value, reason, message, ...observed } as const;

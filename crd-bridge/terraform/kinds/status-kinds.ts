@@ -7,76 +7,80 @@ import type { RunTask } from '../../../api/terraform/schema/run-task.js';
 import type { RunTrigger } from '../../../api/terraform/schema/run-trigger.js';
 import type { Informer } from '../../../kube/informer.js';
 import { keyOf, refOf } from '../../core/object-ref.js';
-import { wakeOn } from '../../core/row.js';
-import type { KindReview, Row, Wake } from '../../core/row.js';
+import { enqueueOn } from '../../core/row.js';
+import type { KindReview, Controller, WatchHandler } from '../../core/row.js';
 import type { Services } from '../../core/services.js';
-import { statusRow } from '../../core/status-row.js';
+import { createStatusController } from '../../core/status-row.js';
 import { taskQueues } from '../../../workflows/core/contract.js';
 import { PING_WORKFLOW, pingWorkflowId } from '../../../workflows/terraform/contract-ping.js';
 import type { PingAnswer, TfPingInput } from '../../../workflows/terraform/contract-ping.js';
 import { findWorkspace } from '../start/find-workspace.js';
-import { circleMessage, circlesOf } from '../triggers/cycles.js';
+import { formatCycleMessage, findTriggerCycles } from '../triggers/cycles.js';
 import { NO_SERVER } from '../types.js';
 import type { IacDeps } from '../types.js';
-import { withReady } from './ready.js';
+import { withReadyCondition } from './ready.js';
 
 /** The reason that an object is not ready, or `pending` if that is not known yet. */
-type Looked = Refusal | 'pending';
+type CheckResult = Refusal | 'pending';
 
-const PENDING_LOOK_MS = 1_000;
+const PENDING_REQUEUE_MS = 1_000;
 /** How often readiness that depends on the server is checked again. */
-const LOOK_MS = 600_000;
+const RESYNC_MS = 600_000;
 const RETRY_MS = 30_000;
 
-interface Viewed {
+interface ObjectWithStatus {
   metadata: { name: string; namespace?: string; uid?: string; generation?: number };
   status?: { observedGeneration?: number | undefined; conditions?: Condition[] | undefined } | undefined;
 }
 
-export function statusRows(services: Services, deps: IacDeps, review: () => KindReview): Row[] {
+export function createTfStatusControllers(
+  services: Services,
+  deps: IacDeps,
+  review: () => KindReview,
+): Controller[] {
   const { tasks, triggers, targets, workspaces } = deps.caches;
-  const row = <T extends Viewed>(
+  const createController = <T extends ObjectWithStatus>(
     cache: Informer<T>,
-    check: (object: T) => Promise<Looked | undefined> | Looked | undefined,
-    wakes: Wake[] = [],
-  ): Row =>
-    statusRow(services, {
+    check: (object: T) => Promise<CheckResult | undefined> | CheckResult | undefined,
+    watchHandlers: WatchHandler[] = [],
+  ): Controller =>
+    createStatusController(services, {
       cache,
-      wakes,
+      watches: watchHandlers,
       review,
       async reconcile(object) {
-        const unready = await check(object);
-        if (unready === 'pending') return PENDING_LOOK_MS;
+        const notReady = await check(object);
+        if (notReady === 'pending') return PENDING_REQUEUE_MS;
         const now = deps.now().toISOString();
         await deps.writer.status(cache, refOf(object), (current) =>
-          withReady(
+          withReadyCondition(
             current as { status?: { conditions?: Condition[] }; metadata: T['metadata'] },
-            unready,
+            notReady,
             now,
           ),
         );
-        return unready?.reason === 'ServerUnavailable' ? RETRY_MS : LOOK_MS;
+        return notReady?.reason === 'ServerUnavailable' ? RETRY_MS : RESYNC_MS;
       },
     });
   const allTriggers = (): string[] => triggers.list().map(keyOf);
   return [
-    row<RunTask>(tasks, (task) => checkTask(deps, task)),
-    row<RunTrigger>(triggers, (trigger) => checkTrigger(deps, trigger), [
+    createController<RunTask>(tasks, (task) => checkTask(deps, task)),
+    createController<RunTrigger>(triggers, (trigger) => checkTrigger(deps, trigger), [
       // A change to another trigger can create or break a cycle.
-      wakeOn(triggers, (change) =>
+      enqueueOn(triggers, (change) =>
         change.kind === 'set' && change.previous?.metadata.generation === change.object.metadata.generation
           ? []
           : allTriggers(),
       ),
-      wakeOn(workspaces, (change) =>
-        change.kind === 'set' && change.previous !== undefined ? [] : triggersOf(deps, change.object),
+      enqueueOn(workspaces, (change) =>
+        change.kind === 'set' && change.previous !== undefined ? [] : findTriggerKeys(deps, change.object),
       ),
     ]),
-    row<NotificationTarget>(targets, (target) => checkTarget(deps, target)),
+    createController<NotificationTarget>(targets, (target) => checkTarget(deps, target)),
   ];
 }
 
-const triggersOf = (
+const findTriggerKeys = (
   { caches }: IacDeps,
   { metadata }: { metadata: { namespace?: string; name: string } },
 ): string[] =>
@@ -91,16 +95,16 @@ const triggersOf = (
     .map(keyOf);
 
 /** Signing keys and other Secret values are read as a ServiceAccount, so one is required. */
-const checkKey = (account: string | undefined, field: string): Refusal => ({
+const missingAccountRefusal = (account: string | undefined, field: string): Refusal => ({
   reason: 'NoServiceAccount',
   message: `spec.serviceAccountName: is ${account === undefined ? 'missing' : `"${account}"`}; a ServiceAccount is required to read ${field}`,
 });
 
-async function checkTask(deps: IacDeps, task: RunTask): Promise<Looked | undefined> {
+async function checkTask(deps: IacDeps, task: RunTask): Promise<CheckResult | undefined> {
   const { server } = deps;
   const { spec } = task;
   if (spec.hmacKeySecretRef !== undefined && spec.serviceAccountName === undefined)
-    return checkKey(undefined, 'spec.hmacKeySecretRef');
+    return missingAccountRefusal(undefined, 'spec.hmacKeySecretRef');
   if (server === undefined) return NO_SERVER;
   try {
     const { publicUrl } = await server.facts();
@@ -122,7 +126,7 @@ async function checkTask(deps: IacDeps, task: RunTask): Promise<Looked | undefin
 async function ping(
   { cluster, workflows }: IacDeps,
   { metadata: { namespace = '', name, uid = '', generation = 1 } }: RunTask,
-): Promise<Looked | undefined> {
+): Promise<CheckResult | undefined> {
   const object = { namespace, name, uid };
   const workflowId = pingWorkflowId(cluster, object, generation);
   const input: TfPingInput = { cluster, object };
@@ -147,8 +151,8 @@ async function ping(
 async function checkTrigger(deps: IacDeps, trigger: RunTrigger): Promise<Refusal | undefined> {
   const { namespace = '', uid = '' } = trigger.metadata;
   const { source, target } = trigger.spec;
-  const circle = circlesOf(deps.caches.triggers.list()).get(uid);
-  if (circle !== undefined) return { reason: 'Cycle', message: circleMessage(circle) };
+  const cycle = findTriggerCycles(deps.caches.triggers.list()).get(uid);
+  if (cycle !== undefined) return { reason: 'Cycle', message: formatCycleMessage(cycle) };
   for (const [path, of, name] of [
     ['spec.source', source.namespace ?? namespace, source.name],
     ['spec.target', namespace, target.name],
@@ -162,6 +166,9 @@ async function checkTrigger(deps: IacDeps, trigger: RunTrigger): Promise<Refusal
 function checkTarget({ server }: IacDeps, { spec }: NotificationTarget): Refusal | undefined {
   const isSecret = spec.secretRef !== undefined || spec.endpointUrlFrom !== undefined;
   if (isSecret && spec.serviceAccountName === undefined)
-    return checkKey(undefined, spec.secretRef === undefined ? 'spec.endpointUrlFrom' : 'spec.secretRef');
+    return missingAccountRefusal(
+      undefined,
+      spec.secretRef === undefined ? 'spec.endpointUrlFrom' : 'spec.secretRef',
+    );
   return server === undefined ? NO_SERVER : undefined;
 }

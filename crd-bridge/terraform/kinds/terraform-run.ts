@@ -12,12 +12,12 @@ import type { RunKind, RunState, RunView } from '../../core/kind.js';
 import { keyOf, refOf } from '../../core/object-ref.js';
 import type { QueueRank } from '../../core/queue.js';
 import { requestDeliveries, requestIds } from '../../core/requests.js';
-import { prepareStart } from '../start/prepare.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
-import { settleAlone } from '../status/settle-alone.js';
-import { tellWorkspace } from '../status/tell-workspace.js';
-import { endRun, holdRun } from '../status/write-run.js';
-import { confirmRequest } from '../activities/confirm.js';
+import { prepareTfRunStart } from '../start/prepare.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
+import { settleOrphanedRun } from '../status/settle-alone.js';
+import { signalWorkspace } from '../status/tell-workspace.js';
+import { writeTfRunEnd, markTfRunWaiting } from '../status/write-run.js';
+import { confirmRunRequest } from '../activities/confirm.js';
 import { readRunRequests } from '../activities/run-requests.js';
 import { RUN_REQUESTS } from '../review/run-requests.js';
 import type { CachedRun, IacDeps } from '../types.js';
@@ -25,19 +25,21 @@ import type { CachedRun, IacDeps } from '../types.js';
 /** How long a task may wait for a worker before the wait is reported in status. */
 const WORKER_WAIT_MS = 30_000;
 /** How soon to reconcile again after notifying the workspace that a run's workflow has closed. */
-const CLOSED_LOOK_MS = 5_000;
+const CLOSED_REQUEUE_MS = 5_000;
 
-export function createRunKind(deps: IacDeps): RunKind<CachedRun> {
+export function createTerraformRunKind(deps: IacDeps): RunKind<CachedRun> {
   const { cluster } = deps;
   const workflowId = ({ metadata: { namespace = '', name, uid = '' } }: CachedRun): string =>
     runWorkflowId(cluster, { namespace, name, uid });
 
   /** The workspace cleans up after the run and writes its final status (T16.3). */
-  async function closed(run: CachedRun, how: ClosedRun['how']): Promise<number | undefined> {
+  async function handleClosed(run: CachedRun, how: ClosedRun['how']): Promise<number | undefined> {
     const { uid = '', name } = run.metadata;
-    const gone: ClosedRun = { run: uid, name, workflowId: workflowId(run), how };
-    const told = await tellWorkspace(deps, run, 'runClosed', gone);
-    return told === 'gone' && (await settleAlone(deps, run, gone)) ? undefined : CLOSED_LOOK_MS;
+    const closedRun: ClosedRun = { run: uid, name, workflowId: workflowId(run), how };
+    const outcome = await signalWorkspace(deps, run, 'runClosed', closedRun);
+    return outcome === 'gone' && (await settleOrphanedRun(deps, run, closedRun))
+      ? undefined
+      : CLOSED_REQUEUE_MS;
   }
 
   return {
@@ -47,49 +49,49 @@ export function createRunKind(deps: IacDeps): RunKind<CachedRun> {
     workflowId,
     logFields: (run) => ({ run: keyOf(run), workspace: run.spec.workspaceRef.name }),
     state: stateOf,
-    view: (run) => viewOf(deps, run, workflowId(run)),
-    prepareStart: (run) => prepareStart(deps, run),
+    view: (run) => buildRunView(deps, run, workflowId(run)),
+    prepareStart: (run) => prepareTfRunStart(deps, run),
     // Nothing is acquired before a start. A start that races with the run's end detects this when it is recorded.
     isStarting: () => Promise.resolve(false),
-    async isCancelVouched({ metadata }) {
+    async isCancelVerified({ metadata }) {
       const { requests } = await readRunRequests(deps, metadata);
       return requests.some(({ verb }) => verb === 'cancel');
     },
     async cancelBeforeStart(run) {
       const why = { reason: 'Cancelled', message: 'cancelled before it started; nothing was changed' };
-      await endRun(deps, refOf(run), { phase: 'cancelled', ...why }, { unstarted: true });
+      await writeTfRunEnd(deps, refOf(run), { phase: 'cancelled', ...why }, { unstarted: true });
     },
     async alive(run, { waiting }) {
-      const waits = waiting === undefined ? 0 : deps.now().getTime() - waiting.since.getTime();
-      if (waits < WORKER_WAIT_MS) return undefined;
-      await holdRun(deps, run, {
+      const waitedMs = waiting === undefined ? 0 : deps.now().getTime() - waiting.since.getTime();
+      if (waitedMs < WORKER_WAIT_MS) return undefined;
+      await markTfRunWaiting(deps, run, {
         reason: 'NoWorker',
         message: "no worker is picking up the run's tasks; check the workers",
       });
       return undefined;
     },
-    closed: (run, found) => closed(run, howOf(found)),
+    closed: (run, found) => handleClosed(run, closeReasonOf(found)),
     async lost(run) {
-      await closed(run, 'lost');
+      await handleClosed(run, 'lost');
     },
     mismatch: (run, connected) =>
-      holdRun(deps, run, {
+      markTfRunWaiting(deps, run, {
         reason: 'TemporalMismatch',
         message: `workflow "${run.status?.temporal?.workflowId ?? ''}" is in Temporal namespace ${run.status?.temporal?.namespaceId ?? ''}, but the bridge is connected to ${connected.namespaceId ?? ''}; connect it to the recorded namespace`,
       }),
-    held: (run, reason, message) => holdRun(deps, run, { reason, message }),
+    held: (run, reason, message) => markTfRunWaiting(deps, run, { reason, message }),
     blocked: (run, reason, message) =>
-      holdRun(deps, run, {
+      markTfRunWaiting(deps, run, {
         reason,
         message: `${message}; to delete the object anyway, set annotation ${IAC_ANNOTATIONS.forceDelete}: "true" (this does not release the slot)`,
       }),
     beforeRelease: () => Promise.resolve(),
-    disown: (run) => release(deps, run),
-    release: (run) => release(deps, run),
+    disown: (run) => removeFinalizer(deps, run),
+    release: (run) => removeFinalizer(deps, run),
   };
 }
 
-const howOf = ({ state }: RunDescription): ClosedRun['how'] => {
+const closeReasonOf = ({ state }: RunDescription): ClosedRun['how'] => {
   switch (state) {
     case 'Terminated':
       return 'terminated';
@@ -105,32 +107,32 @@ const howOf = ({ state }: RunDescription): ClosedRun['how'] => {
 
 /** A finished run no longer needs its finalizer, so it can be deleted immediately. */
 const stateOf = ({ metadata, status }: CachedRun): RunState => ({
-  ended: isEnd(status?.phase),
+  ended: isTerminalRunPhase(status?.phase),
   deleting: metadata.deletionTimestamp !== undefined,
-  inherited: isEnd(status?.phase) && metadata.finalizers?.includes(IAC_FINALIZERS.run) === true,
+  inherited: isTerminalRunPhase(status?.phase) && metadata.finalizers?.includes(IAC_FINALIZERS.run) === true,
 });
 
-function viewOf(deps: IacDeps, run: CachedRun, workflowId: string): RunView {
+function buildRunView(deps: IacDeps, run: CachedRun, workflowId: string): RunView {
   const { metadata, status } = run;
   const recorded = status?.temporal;
-  const asked = requestIds(metadata, {
+  const requests = requestIds(metadata, {
     rules: RUN_REQUESTS,
     allowUnverified: deps.settings.allowUnverified,
   });
-  const cancel = asked.find(({ verb }) => verb === 'cancel');
+  const cancel = requests.find(({ verb }) => verb === 'cancel');
   return {
     ...stateOf(run),
     ...(recorded?.workflowId === workflowId && { run: recorded }),
-    goesOn: false,
-    spoken: status?.mirrored !== undefined,
+    isContinuation: false,
+    hasReported: status?.mirrored !== undefined,
     // A started run receives the request instead, and its workflow decides based on its progress.
     ...(recorded === undefined &&
       cancel !== undefined && { cancel: { via: 'Annotation' as const, requestedBy: cancel.user } }),
-    deliveries: requestDeliveries(deps.workflows, REQUEST_UPDATE, asked).map((delivery) => ({
+    deliveries: requestDeliveries(deps.workflows, REQUEST_UPDATE, requests).map((delivery) => ({
       ...delivery,
       async send(id) {
         const sent = await delivery.send(id);
-        if (sent !== 'accepted') await confirmRequest(deps, run, { id: delivery.id });
+        if (sent !== 'accepted') await confirmRunRequest(deps, run, { id: delivery.id });
         return sent;
       },
     })),
@@ -140,7 +142,7 @@ function viewOf(deps: IacDeps, run: CachedRun, workflowId: string): RunView {
   };
 }
 
-async function release({ caches, writer }: IacDeps, run: CachedRun): Promise<void> {
+async function removeFinalizer({ caches, writer }: IacDeps, run: CachedRun): Promise<void> {
   await writer.metadata(caches.runs, refOf(run), ({ metadata }) => {
     const finalizers = metadata.finalizers ?? [];
     const kept = finalizers.filter((name) => name !== IAC_FINALIZERS.run);
@@ -149,7 +151,7 @@ async function release({ caches, writer }: IacDeps, run: CachedRun): Promise<voi
 }
 
 /** Terminating runs come first because a user is waiting for them, then started runs, then new ones. */
-export function rankOf({ metadata, status }: CachedRun): QueueRank {
+export function rankTerraformRun({ metadata, status }: CachedRun): QueueRank {
   if (metadata.deletionTimestamp !== undefined) return 0;
   return status?.temporal === undefined ? 2 : 1;
 }

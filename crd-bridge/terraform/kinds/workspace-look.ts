@@ -6,23 +6,23 @@ import type { SlotView, WorkspaceFacts } from '../../../api/terraform/run-pin.js
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
 import { workspaceProblems } from '../../../api/terraform/validate/spec-problems.js';
 import { keyOf, refOf } from '../../core/object-ref.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
-import { workspaceState } from '../status/workspace-state.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
+import { deriveWorkspaceState } from '../status/workspace-state.js';
 import type { IacServer } from '../server.js';
 import { NO_SERVER } from '../types.js';
 import type { CachedRun, IacDeps, RunIndex } from '../types.js';
-import { checkAccount } from './account.js';
-import { withReady } from './ready.js';
+import { checkWorkspaceAccount } from './account.js';
+import { withReadyCondition } from './ready.js';
 import { lockReason } from './workspace.js';
 
 /** Keeps per-workspace state between reconciles. Losing that state only costs an extra request. */
-export interface WorkspaceLooks {
+export interface WorkspaceSyncer {
   /**
    * Sends the workspace's name and lock setting to the server, and copies the server's view into status.
    *
    * @returns the requeue delay in milliseconds, if the next reconcile is needed sooner than usual
    */
-  look(workspace: Workspace): Promise<number | undefined>;
+  sync(workspace: Workspace): Promise<number | undefined>;
   /** Whether the deletion of a terminating workspace is still blocked. */
   isBlocked(workspace: Workspace): boolean;
   forget(uid: string): void;
@@ -30,40 +30,42 @@ export interface WorkspaceLooks {
 
 const RETRY_MS = 5_000;
 
-interface Memory {
+interface SyncState {
   /** The facts most recently sent to the server, as JSON. */
-  told?: string;
+  sentFacts?: string;
   blocked?: Refusal;
   /** The late state version that has already been reported in an Event. */
   late?: number;
   /** Set once deletion has been found to be safe. */
-  mayGo?: true;
+  canDelete?: true;
 }
 
-interface Found {
+interface SyncResult {
   slot?: SlotView;
   unready?: Refusal;
 }
 
-export function createWorkspaceLooks(deps: IacDeps): WorkspaceLooks {
-  const memories = new Map<string, Memory>();
-  const memoryOf = ({ metadata: { uid = '' } }: Workspace): Memory => {
-    const memory = memories.get(uid) ?? {};
-    memories.set(uid, memory);
-    return memory;
+export function createWorkspaceSyncer(deps: IacDeps): WorkspaceSyncer {
+  const syncStates = new Map<string, SyncState>();
+  const syncStateOf = ({ metadata: { uid = '' } }: Workspace): SyncState => {
+    const syncState = syncStates.get(uid) ?? {};
+    syncStates.set(uid, syncState);
+    return syncState;
   };
 
   /** Sends any changed facts first, because the server is authoritative for locks. */
-  async function ask(workspace: Workspace): Promise<Found> {
+  async function syncWithServer(workspace: Workspace): Promise<SyncResult> {
     const { server } = deps;
     if (server === undefined) return { unready: NO_SERVER };
     const { uid = '' } = workspace.metadata;
-    const memory = memoryOf(workspace);
+    const syncState = syncStateOf(workspace);
     const facts = factsOf(workspace);
     const text = JSON.stringify(facts);
     try {
-      const slot = await (memory.told === text ? slotOf(server, workspace) : server.describe(uid, facts));
-      memory.told = text;
+      const slot = await (syncState.sentFacts === text
+        ? fetchWorkspaceSlot(server, workspace)
+        : server.describe(uid, facts));
+      syncState.sentFacts = text;
       return { slot };
     } catch (error) {
       const message = errorMessage(error);
@@ -74,30 +76,32 @@ export function createWorkspaceLooks(deps: IacDeps): WorkspaceLooks {
   }
 
   return {
-    async look(workspace) {
-      const found = await ask(workspace);
-      const memory = memoryOf(workspace);
+    async sync(workspace) {
+      const found = await syncWithServer(workspace);
+      const syncState = syncStateOf(workspace);
       const blocked =
-        workspace.metadata.deletionTimestamp === undefined ? undefined : mayNotGo(deps, workspace, found);
-      delete memory.blocked;
-      delete memory.mayGo;
-      if (blocked !== undefined) memory.blocked = blocked;
-      else if (workspace.metadata.deletionTimestamp !== undefined) memory.mayGo = true;
-      await show(deps, workspace, { ...found, blocked });
-      if (found.slot?.late !== memory.late) tellOfLateState(deps, workspace, found.slot?.late);
-      memory.late = found.slot?.late;
+        workspace.metadata.deletionTimestamp === undefined
+          ? undefined
+          : checkWorkspaceDeletion(deps, workspace, found);
+      delete syncState.blocked;
+      delete syncState.canDelete;
+      if (blocked !== undefined) syncState.blocked = blocked;
+      else if (workspace.metadata.deletionTimestamp !== undefined) syncState.canDelete = true;
+      await writeStatus(deps, workspace, { ...found, blocked });
+      if (found.slot?.late !== syncState.late) recordLateStateEvent(deps, workspace, found.slot?.late);
+      syncState.late = found.slot?.late;
       if (found.slot === undefined) return deps.server === undefined ? undefined : RETRY_MS;
       // Users fix this on the server, which triggers no reconcile, so poll.
-      return checkState(workspace, found.slot) === undefined ? undefined : RETRY_MS;
+      return checkStoredState(workspace, found.slot) === undefined ? undefined : RETRY_MS;
     },
-    isBlocked: (workspace) => memories.get(workspace.metadata.uid ?? '')?.mayGo !== true,
+    isBlocked: (workspace) => syncStates.get(workspace.metadata.uid ?? '')?.canDelete !== true,
     forget: (uid) => {
-      memories.delete(uid);
+      syncStates.delete(uid);
     },
   };
 }
 
-function tellOfLateState({ events }: IacDeps, workspace: Workspace, version: number | undefined): void {
+function recordLateStateEvent({ events }: IacDeps, workspace: Workspace, version: number | undefined): void {
   if (version === undefined) return;
   const message = `a runner that was considered lost has uploaded a state. It is kept separately for 30 days and may contain resources that the latest state lacks: drover tf state pull ${workspace.metadata.name} --at ${version}`;
   events.record(workspace, { type: 'Warning', reason: 'LateState', action: 'Look', message, key: message });
@@ -109,12 +113,12 @@ function factsOf({ metadata, spec }: Workspace): WorkspaceFacts {
 }
 
 /** Returns the reason that a terminating workspace cannot be deleted yet, if any (T3.7). */
-export function mayNotGo(
+export function checkWorkspaceDeletion(
   { runIndex }: Pick<IacDeps, 'runIndex'>,
   workspace: Workspace,
-  { slot, unready }: Found,
+  { slot, unready }: SyncResult,
 ): Refusal | undefined {
-  const [run] = liveRuns(runIndex, workspace);
+  const [run] = listUnfinishedRuns(runIndex, workspace);
   if (run !== undefined) {
     return {
       reason: 'DeletionBlocked',
@@ -136,29 +140,31 @@ export function mayNotGo(
       };
 }
 
-export const liveRuns = (runs: RunIndex, { metadata }: Pick<Workspace, 'metadata'>): CachedRun[] =>
-  runs.of(metadata.namespace, metadata.name).filter(({ status }) => !isEnd(status?.phase));
+export const listUnfinishedRuns = (runs: RunIndex, { metadata }: Pick<Workspace, 'metadata'>): CachedRun[] =>
+  runs.of(metadata.namespace, metadata.name).filter(({ status }) => !isTerminalRunPhase(status?.phase));
 
-async function show(
+async function writeStatus(
   deps: IacDeps,
   workspace: Workspace,
-  { slot, unready, blocked }: Found & { blocked: Refusal | undefined },
+  { slot, unready, blocked }: SyncResult & { blocked: Refusal | undefined },
 ): Promise<void> {
   const now = deps.now().toISOString();
   const written = await deps.writer.status(deps.caches.workspaces, refOf(workspace), (current) => {
     const before = current.status;
-    const back = slot === undefined ? undefined : wentBack(before, slot);
+    const regression = slot === undefined ? undefined : detectStateRegression(before, slot);
     const why =
       blocked ??
       checkSpec(deps, current) ??
       unready ??
-      (slot && checkState(current, slot)) ??
-      lastFound(deps, current);
+      (slot && checkStoredState(current, slot)) ??
+      checkLatestRun(deps, current);
     const { namespace, name } = current.metadata;
-    const state = workspaceState(deps.runIndex.of(namespace, name), slot?.held);
+    const state = deriveWorkspaceState(deps.runIndex.of(namespace, name), slot?.held);
     const seen =
-      slot === undefined ? before : { ...withSlot(before, slot, { isBack: back !== undefined }), state };
-    const status = withReady({ ...current, ...(seen !== undefined && { status: seen }) }, why, now);
+      slot === undefined
+        ? before
+        : { ...withSlotStatus(before, slot, { isBack: regression !== undefined }), state };
+    const status = withReadyCondition({ ...current, ...(seen !== undefined && { status: seen }) }, why, now);
     const observed = before?.observedGeneration;
     // Only the workspace's workflow sets observedGeneration.
     const next = status ?? seen;
@@ -179,11 +185,14 @@ function checkSpec({ settings }: IacDeps, { spec }: Workspace): Refusal | undefi
   const problems = workspaceProblems(spec);
   return problems.length > 0
     ? { reason: 'InvalidSpec', message: describeProblems(problems) }
-    : checkAccount(spec, settings);
+    : checkWorkspaceAccount(spec, settings);
 }
 
 /** Detects a store that was restored from a backup and is now behind the workspace's status (T9.5). */
-export function wentBack(status: WorkspaceStatus | undefined, slot: SlotView): Refusal | undefined {
+export function detectStateRegression(
+  status: WorkspaceStatus | undefined,
+  slot: SlotView,
+): Refusal | undefined {
   const seen = status?.stateVersion;
   if (seen === undefined) return undefined;
   const { turn } = slot;
@@ -200,7 +209,7 @@ export function wentBack(status: WorkspaceStatus | undefined, slot: SlotView): R
 }
 
 /** A recreated workspace would duplicate every resource that its predecessor left behind (T9.6). */
-function formerState({ metadata: { name } }: Workspace, slot: SlotView): Refusal | undefined {
+function checkFormerState({ metadata: { name } }: Workspace, slot: SlotView): Refusal | undefined {
   if (slot.former === undefined) return undefined;
   const { uid, resourceCount } = slot.former;
   const left = resourceCount === 0 ? 'an apply with an unknown outcome' : `${resourceCount} resources`;
@@ -211,15 +220,15 @@ function formerState({ metadata: { name } }: Workspace, slot: SlotView): Refusal
 }
 
 /** Returns the reason that runs must not use the stored state, if any. */
-export const checkState = (workspace: Workspace, slot: SlotView): Refusal | undefined =>
+export const checkStoredState = (workspace: Workspace, slot: SlotView): Refusal | undefined =>
   // A workspace restored with its status has both problems, and adopting the state fixes both.
-  formerState(workspace, slot) ?? wentBack(workspace.status, slot);
+  checkFormerState(workspace, slot) ?? detectStateRegression(workspace.status, slot);
 
 /**
  * Reads a workspace's slot. If the server does not know the workspace, sends its name so that a former workspace can be
  * found.
  */
-export async function slotOf(server: IacServer, workspace: Workspace): Promise<SlotView> {
+export async function fetchWorkspaceSlot(server: IacServer, workspace: Workspace): Promise<SlotView> {
   const { uid = '' } = workspace.metadata;
   const slot = await server.slot(uid);
   return slot.isUnnamed === true ? server.describe(uid, factsOf(workspace)) : slot;
@@ -228,7 +237,7 @@ export async function slotOf(server: IacServer, workspace: Workspace): Promise<S
 /**
  * Copies the store's lock and state version into status. After a regression, keeps the version that was last observed.
  */
-export function withSlot(
+export function withSlotStatus(
   status: WorkspaceStatus | undefined,
   slot: SlotView,
   { isBack }: { isBack: boolean },
@@ -248,7 +257,7 @@ export function withSlot(
 }
 
 /** Reports a failure of the latest run that would also prevent every other run of the workspace. */
-function lastFound({ runIndex }: IacDeps, { metadata }: Workspace): Refusal | undefined {
+function checkLatestRun({ runIndex }: IacDeps, { metadata }: Workspace): Refusal | undefined {
   const own = runIndex
     .of(metadata.namespace, metadata.name)
     .filter(({ status }) => status?.completionTime !== undefined);

@@ -6,7 +6,7 @@ import {
   WORKSPACE_REQUEST_VERBS,
 } from '../../../api/terraform/annotations.js';
 import { TERRAFORM_GROUP } from '../../../api/terraform/kind-names.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import { WORKSPACE_STATES } from '../../../api/terraform/schema/workspace.js';
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
 import { taskQueues } from '../../../workflows/core/contract.js';
@@ -30,13 +30,13 @@ import type { IacDeps, IacSettings } from '../types.js';
 export const WORKSPACE_REQUESTS: RequestRules = { group: TERRAFORM_GROUP, verbs: WORKSPACE_REQUEST_VERBS };
 
 const MINUTE_MS = 60_000;
-const NO_SERVER_LOOK_MS = 30_000;
+const NO_SERVER_REQUEUE_MS = 30_000;
 /** The default drift check schedule. */
-const DRIFT = { intervalMinutes: 1440, start: '07:00:00', end: '22:00:00', zone: 'UTC' } as const;
+const DRIFT_DEFAULTS = { intervalMinutes: 1440, start: '07:00:00', end: '22:00:00', zone: 'UTC' } as const;
 const MAX_PLANS = 5;
 
 /** Builds the desired state that is sent to a workspace's workflow. */
-export function desiredOf(
+export function buildWorkspaceDesired(
   { spec }: Pick<Workspace, 'spec'>,
   { killAfterMs }: Pick<IacSettings, 'killAfterMs'>,
 ): WorkspaceDesired {
@@ -48,10 +48,10 @@ export function desiredOf(
     ...(spec.deletionPolicy !== undefined && { deletionPolicy: spec.deletionPolicy }),
     ...(isChecked && {
       drift: {
-        intervalMs: (spec.driftCheckInterval ?? DRIFT.intervalMinutes) * MINUTE_MS,
-        startTime: spec.driftCheckStartTime ?? DRIFT.start,
-        endTime: spec.driftCheckEndTime ?? DRIFT.end,
-        timeZone: spec.driftCheckTimeZone ?? DRIFT.zone,
+        intervalMs: (spec.driftCheckInterval ?? DRIFT_DEFAULTS.intervalMinutes) * MINUTE_MS,
+        startTime: spec.driftCheckStartTime ?? DRIFT_DEFAULTS.start,
+        endTime: spec.driftCheckEndTime ?? DRIFT_DEFAULTS.end,
+        timeZone: spec.driftCheckTimeZone ?? DRIFT_DEFAULTS.zone,
       },
     }),
   };
@@ -60,8 +60,8 @@ export function desiredOf(
 export const lockReason = ({ lockReason: reason }: Workspace['spec']): string => reason ?? 'no reason given';
 
 /** Parses a duration from a spec into milliseconds. */
-export const msOf = (text: string | undefined, byDefault: string): number =>
-  parseDuration(text ?? byDefault) ?? parseDuration(byDefault) ?? 0;
+export const durationMsOrDefault = (text: string | undefined, fallback: string): number =>
+  parseDuration(text ?? fallback) ?? parseDuration(fallback) ?? 0;
 
 /** @param isBlocked whether the deletion of a terminating workspace is still blocked (T3.7) */
 export function createWorkspaceKind(
@@ -77,33 +77,35 @@ export function createWorkspaceKind(
     finalizer: IAC_FINALIZERS.workspace,
     view(workspace) {
       const { metadata, status } = workspace;
-      const asked = requestIds(metadata, {
+      const requests = requestIds(metadata, {
         rules: WORKSPACE_REQUESTS,
         allowUnverified: deps.settings.allowUnverified,
       });
       const isForced = metadata.annotations?.[IAC_ANNOTATIONS.forceDelete] === 'true';
-      const isGoing = metadata.deletionTimestamp !== undefined;
+      const isTerminating = metadata.deletionTimestamp !== undefined;
       return {
         ...(status?.temporal !== undefined && { recorded: status.temporal }),
         over: false,
         // While its deletion is blocked, a workspace is reconciled like any other.
-        deleting: isGoing && (isForced || !isBlocked(workspace)),
+        deleting: isTerminating && (isForced || !isBlocked(workspace)),
         held: metadata.finalizers?.includes(IAC_FINALIZERS.workspace) ?? false,
         ...(status?.observedGeneration !== undefined && { observed: status.observedGeneration }),
         forceRelease: isForced,
         isIdle:
-          !isGoing &&
+          !isTerminating &&
           status?.observedGeneration === metadata.generation &&
           status?.lock === undefined &&
-          asked.length === 0 &&
-          deps.runIndex.of(metadata.namespace, metadata.name).every((run) => isEnd(run.status?.phase)),
-        deliveries: requestDeliveries(deps.workflows, REQUEST_UPDATE, asked),
+          requests.length === 0 &&
+          deps.runIndex
+            .of(metadata.namespace, metadata.name)
+            .every((run) => isTerminalRunPhase(run.status?.phase)),
+        deliveries: requestDeliveries(deps.workflows, REQUEST_UPDATE, requests),
       };
     },
-    desired: (workspace) => ({ spec: desiredOf(workspace, deps.settings) }),
+    desired: (workspace) => ({ spec: buildWorkspaceDesired(workspace, deps.settings) }),
     prepareStart: () =>
       Promise.resolve(
-        deps.server === undefined ? { kind: 'wait', ms: NO_SERVER_LOOK_MS } : { kind: 'start' },
+        deps.server === undefined ? { kind: 'wait', ms: NO_SERVER_REQUEUE_MS } : { kind: 'start' },
       ),
     withEpoch: ({ status }, temporal) => ({ ...status, state: status?.state ?? 'created', temporal }),
     withEnd: () => undefined,
@@ -119,7 +121,7 @@ export function createWorkspaceKind(
 export function workspaceProjection(deps: Pick<IacDeps, 'now'>): EntityProjection<Workspace> {
   return {
     merge: ({ status, metadata }, update) =>
-      mergeWorkspace(status, update as TfWorkspaceUpdate, {
+      mergeWorkspaceStatus(status, update as TfWorkspaceUpdate, {
         generation: metadata.generation,
         now: deps.now(),
       }),
@@ -130,7 +132,7 @@ export function workspaceProjection(deps: Pick<IacDeps, 'now'>): EntityProjectio
 }
 
 /** Merges a workflow update into status. The lock and state version come from the server instead. Pure. */
-export function mergeWorkspace(
+export function mergeWorkspaceStatus(
   status: WorkspaceStatus | undefined,
   update: TfWorkspaceUpdate,
   at: { generation: number | undefined; now: Date },
@@ -148,7 +150,7 @@ export function mergeWorkspace(
   };
   if (waiting === undefined) return next;
   if (waiting === null)
-    return withProgressing(next, { ...at, reason: 'Idle', message: '', isGoing: true }) ?? next;
+    return withProgressing(next, { ...at, reason: 'Idle', message: '', isProgressing: true }) ?? next;
   const message = `${waiting.message} (since ${waiting.since})`;
   return withProgressing(next, { ...at, reason: waiting.reason, message }) ?? next;
 }
@@ -156,13 +158,13 @@ export function mergeWorkspace(
 /** Returns undefined if the condition is already up to date. */
 function withProgressing(
   status: WorkspaceStatus | undefined,
-  of: { reason: string; message: string; generation: number | undefined; now: Date; isGoing?: true },
+  of: { reason: string; message: string; generation: number | undefined; now: Date; isProgressing?: true },
 ): WorkspaceStatus | undefined {
-  const { reason, message, generation, now, isGoing } = of;
+  const { reason, message, generation, now, isProgressing } = of;
   const known = status?.conditions?.find(({ type }) => type === 'Progressing');
   if (known?.reason === reason && known.message === message) return undefined;
   const condition = {
-    ...({ type: 'Progressing', status: isGoing ? 'True' : 'False', reason, message } as const),
+    ...({ type: 'Progressing', status: isProgressing ? 'True' : 'False', reason, message } as const),
     ...(generation !== undefined && { observedGeneration: generation }),
   };
   return { ...status, conditions: setCondition(status?.conditions, condition, now.toISOString()) };

@@ -2,9 +2,9 @@
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { WorkspaceVerb } from '../../../api/terraform/authority.js';
 import { TERRAFORM_GROUP } from '../../../api/terraform/kind-names.js';
-import { createAccess } from '../../core/access.js';
+import { createAccessChecker } from '../../core/access.js';
 import type { AccessAttributes, Subject } from '../../core/access.js';
-import { refusedBy } from '../../core/review.js';
+import { forbiddenResponse } from '../../core/review.js';
 import type { ReviewResponse } from '../../core/review.js';
 import type { IacDeps } from '../types.js';
 
@@ -14,7 +14,7 @@ export interface WorkspaceName {
 }
 
 /** Each method returns a refusal, or undefined if the subject is authorized. */
-export interface IacAuthority {
+export interface IacAuthorizer {
   readonly mode: 'Enforce' | 'Warn' | 'Off';
   /** Checks that the subject has all of these verbs on the workspace. */
   onWorkspace(
@@ -30,16 +30,16 @@ export interface IacAuthority {
   updateAll(subject: Subject, namespace: string): Promise<Refusal | undefined>;
 }
 
-export function createIacAuthority({ kube, settings }: Pick<IacDeps, 'kube' | 'settings'>): IacAuthority {
+export function createIacAuthorizer({ kube, settings }: Pick<IacDeps, 'kube' | 'settings'>): IacAuthorizer {
   const mode = settings.authorization;
-  const may = createAccess(kube);
+  const isAllowed = createAccessChecker(kube);
 
-  const need = async (
+  const requirePermission = async (
     subject: Subject,
     attributes: AccessAttributes,
     what: string,
   ): Promise<Refusal | undefined> => {
-    if (mode === 'Off' || (await may(subject, attributes))) return undefined;
+    if (mode === 'Off' || (await isAllowed(subject, attributes))) return undefined;
     const { verb, resource, group, name } = attributes;
     const on = `${resource}${group === '' ? '' : `.${group}`}${name === undefined ? '' : `/${name}`}`;
     return {
@@ -53,7 +53,11 @@ export function createIacAuthority({ kube, settings }: Pick<IacDeps, 'kube' | 's
     async onWorkspace(subject, verbs, { namespace, name }) {
       for (const verb of verbs) {
         const attributes = { group: TERRAFORM_GROUP, resource: 'workspaces', verb, namespace, name };
-        const refusal = await need(subject, attributes, `${verb} workspace "${namespace}/${name}"`);
+        const refusal = await requirePermission(
+          subject,
+          attributes,
+          `${verb} workspace "${namespace}/${name}"`,
+        );
         if (refusal !== undefined) return refusal;
       }
       return undefined;
@@ -61,17 +65,22 @@ export function createIacAuthority({ kube, settings }: Pick<IacDeps, 'kube' | 's
     async useAccount(subject, { namespace, name }) {
       const attributes = { group: '', resource: 'serviceaccounts', namespace, name };
       // A subject that can impersonate the ServiceAccount already has all of its permissions.
-      if (mode !== 'Off' && (await may(subject, { ...attributes, verb: 'impersonate' }))) return undefined;
-      return need(subject, { ...attributes, verb: 'use' }, `use service account "${namespace}/${name}"`);
+      if (mode !== 'Off' && (await isAllowed(subject, { ...attributes, verb: 'impersonate' })))
+        return undefined;
+      return requirePermission(
+        subject,
+        { ...attributes, verb: 'use' },
+        `use service account "${namespace}/${name}"`,
+      );
     },
     usePool: (subject, { namespace, name }) =>
-      need(
+      requirePermission(
         subject,
         { group: TERRAFORM_GROUP, resource: 'agentpools', verb: 'use', namespace, name },
         `use agent pool "${name}"`,
       ),
     updateAll: (subject, namespace) =>
-      need(
+      requirePermission(
         subject,
         { group: TERRAFORM_GROUP, resource: 'workspaces', verb: 'update', namespace },
         `update all workspaces in namespace "${namespace}", which is required for a global task or target`,
@@ -80,13 +89,13 @@ export function createIacAuthority({ kube, settings }: Pick<IacDeps, 'kube' | 's
 }
 
 /** Adds a refusal to a response, as the mode requires. */
-export function withAuthority(
-  { mode }: Pick<IacAuthority, 'mode'>,
+export function applyAuthorizationMode(
+  { mode }: Pick<IacAuthorizer, 'mode'>,
   refusal: Refusal | undefined,
   response: ReviewResponse,
 ): ReviewResponse {
   if (refusal === undefined || mode === 'Off' || !response.allowed) return response;
-  if (mode === 'Enforce') return refusedBy(refusal, response.warnings);
+  if (mode === 'Enforce') return forbiddenResponse(refusal, response.warnings);
   const warning = `would be refused with --authorization=Enforce: ${refusal.message}`;
   return { ...response, warnings: [warning, ...response.warnings] };
 }

@@ -2,20 +2,20 @@
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { WorkspaceVerb } from '../../../api/terraform/authority.js';
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
-import { readIacRequest } from '../../../api/terraform/requests.js';
+import { parseIacRequest } from '../../../api/terraform/requests.js';
 import type { IacRequest } from '../../../api/terraform/requests.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Subject } from '../../core/access.js';
-import type { AskedFor } from '../../core/requests.js';
+import type { RequestedAction } from '../../core/requests.js';
 import type { ReviewedObject } from '../../core/review.js';
-import { judgeAnswer } from '../activities/approvals.js';
+import { validatePlanReview } from '../activities/approvals.js';
 import { findWorkspace } from '../start/find-workspace.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { IacDeps } from '../types.js';
-import type { IacAuthority } from './authority.js';
+import type { IacAuthorizer } from './authority.js';
 
 /** The RBAC verb that each request requires. */
-const VERBS = {
+const REQUIRED_VERBS = {
   approve: 'approve',
   reject: 'approve',
   override: 'override',
@@ -26,30 +26,30 @@ const VERBS = {
 } as const satisfies Record<Exclude<IacRequest['verb'], 'cancel'>, WorkspaceVerb>;
 
 /** @param isRequester whether the user requested the run */
-function verbOf(request: IacRequest, isOwn: boolean): WorkspaceVerb | undefined {
-  if (request.verb !== 'cancel') return VERBS[request.verb];
+function requiredVerbFor(request: IacRequest, isRequester: boolean): WorkspaceVerb | undefined {
+  if (request.verb !== 'cancel') return REQUIRED_VERBS[request.verb];
   if (request.interrupt) return 'interrupt';
   // The requester of a run may always cancel it.
-  return isOwn ? undefined : 'cancel';
+  return isRequester ? undefined : 'cancel';
 }
 
 /** Returns a refusal if a request on a run is invalid or unauthorized. */
 export async function checkRunRequest(
   deps: IacDeps,
-  authority: IacAuthority,
-  of: { run: ReviewedObject; namespace: string; asked: AskedFor; subject: Subject },
+  authority: IacAuthorizer,
+  of: { run: ReviewedObject; namespace: string; asked: RequestedAction; subject: Subject },
 ): Promise<Refusal | undefined> {
   const { run, namespace, asked, subject } = of;
-  const read = readIacRequest(asked.verb, asked.text);
+  const read = parseIacRequest(asked.verb, asked.text);
   if (read.kind === 'bad') return { reason: 'RequestRefused', message: read.message };
   const { spec, status, metadata } = run as unknown as TerraformRun;
   const requester = metadata.annotations?.[IAC_ANNOTATIONS.requestedBy] ?? '';
   const workspace = { namespace, name: spec.workspaceRef.name };
-  const verb = verbOf(read.request, requester === subject.user);
+  const verb = requiredVerbFor(read.request, requester === subject.user);
   const unauthorized =
     verb === undefined ? undefined : await authority.onWorkspace(subject, [verb], workspace);
   if (unauthorized !== undefined && authority.mode === 'Enforce') return unauthorized;
-  if (isEnd(status?.phase)) {
+  if (isTerminalRunPhase(status?.phase)) {
     const message = `the run is ${status.phase} and no longer accepts requests`;
     return { reason: 'RunOver', message };
   }
@@ -58,7 +58,7 @@ export async function checkRunRequest(
   // Reject early for immediate feedback. The bridge validates the request again against the server's data.
   const found = await findWorkspace(deps, workspace.namespace, workspace.name);
   const { user, groups = [] } = subject;
-  return judgeAnswer(
+  return validatePlanReview(
     request,
     { user, groups },
     {
@@ -73,13 +73,13 @@ export async function checkRunRequest(
 
 /** Returns a refusal if a request on a workspace is invalid or unauthorized. */
 export async function checkWorkspaceRequest(
-  authority: IacAuthority,
-  of: { name: string; namespace: string; asked: AskedFor; subject: Subject },
+  authority: IacAuthorizer,
+  of: { name: string; namespace: string; asked: RequestedAction; subject: Subject },
 ): Promise<Refusal | undefined> {
   const { name, namespace, asked, subject } = of;
-  const read = readIacRequest(asked.verb, asked.text);
+  const read = parseIacRequest(asked.verb, asked.text);
   if (read.kind === 'bad') return { reason: 'RequestRefused', message: read.message };
-  const verb = verbOf(read.request, false);
+  const verb = requiredVerbFor(read.request, false);
   if (verb === undefined || authority.mode !== 'Enforce') return undefined;
   return authority.onWorkspace(subject, [verb], { namespace, name });
 }

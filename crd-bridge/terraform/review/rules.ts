@@ -8,32 +8,32 @@ import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { runProblems, workspaceProblems } from '../../../api/terraform/validate/spec-problems.js';
 import { subjectOf } from '../../core/access.js';
-import { allowed, refusedBy, responseTo } from '../../core/review.js';
+import { allowedResponse, forbiddenResponse, responseForProblems } from '../../core/review.js';
 import type { ReviewRequest, ReviewResponse } from '../../core/review.js';
 import type { KindReview } from '../../core/row.js';
-import { accountOf } from '../kinds/account.js';
-import { mayNotGo } from '../kinds/workspace-look.js';
+import { resolveWorkspaceAccount } from '../kinds/account.js';
+import { checkWorkspaceDeletion } from '../kinds/workspace-look.js';
 import { checkRequestedAt } from '../start/checks.js';
 import { findWorkspace } from '../start/find-workspace.js';
-import { noWorkspace } from '../start/prepare.js';
-import { circleMessage, circlesOf } from '../triggers/cycles.js';
+import { workspaceNotFound } from '../start/prepare.js';
+import { formatCycleMessage, findTriggerCycles } from '../triggers/cycles.js';
 import type { IacDeps } from '../types.js';
-import { withAuthority } from './authority.js';
-import type { IacAuthority } from './authority.js';
-import { checkFits, checkRights, checkUse } from './run-rights.js';
-import { stampObject } from './stamps.js';
+import { applyAuthorizationMode } from './authority.js';
+import type { IacAuthorizer } from './authority.js';
+import { checkWorkspaceAcceptsRun, checkRunPermissions, checkAccountAndPoolUse } from './run-rights.js';
+import { stampTerraformObject } from './stamps.js';
 
 /** Builds the admission rules on the bridge's own caches and checks. */
-export function createIacReview(deps: IacDeps, authority: IacAuthority): KindReview {
+export function createIacReview(deps: IacDeps, authority: IacAuthorizer): KindReview {
   return {
-    stamp: (request) => stampObject(deps, authority, request),
+    stamp: (request) => stampTerraformObject(deps, authority, request),
     validate(request) {
       const { kind, operation, object, oldObject } = request;
       if (operation === 'DELETE')
         return kind === 'Workspace' && oldObject !== undefined
           ? reviewDeletion(deps, oldObject as unknown as Workspace)
-          : allowed();
-      if (object === undefined) return allowed();
+          : allowedResponse();
+      if (object === undefined) return allowedResponse();
       const given: unknown = object;
       switch (kind) {
         case 'Workspace':
@@ -41,13 +41,13 @@ export function createIacReview(deps: IacDeps, authority: IacAuthority): KindRev
         case 'TerraformRun':
           return reviewRun(deps, authority, request, given as TerraformRun);
         case 'RunTask':
-          return reviewCalled(authority, request, (given as RunTask).spec);
+          return reviewTaskOrTarget(authority, request, (given as RunTask).spec);
         case 'NotificationTarget':
-          return reviewCalled(authority, request, (given as NotificationTarget).spec);
+          return reviewTaskOrTarget(authority, request, (given as NotificationTarget).spec);
         case 'RunTrigger':
           return reviewTrigger(deps, authority, request, given as RunTrigger);
         default:
-          return allowed();
+          return allowedResponse();
       }
     },
   };
@@ -55,50 +55,50 @@ export function createIacReview(deps: IacDeps, authority: IacAuthority): KindRev
 
 async function reviewWorkspace(
   { settings }: IacDeps,
-  authority: IacAuthority,
+  authority: IacAuthorizer,
   request: ReviewRequest,
   { metadata: { name }, spec }: Workspace,
 ): Promise<ReviewResponse> {
-  const response = responseTo(workspaceProblems(spec));
+  const response = responseForProblems(workspaceProblems(spec));
   if (!response.allowed) return response;
   const { namespace } = request;
   const subject = subjectOf(request);
   const before = (request.oldObject as unknown as Workspace | undefined)?.spec;
-  const account = accountOf(spec, settings);
+  const account = resolveWorkspaceAccount(spec, settings);
   const isLocked = spec.locked === true;
   const lockVerb = isLocked ? ('lock' as const) : ('unlock' as const);
-  const isLockNew = before !== undefined && isLocked !== (before.locked === true);
+  const isLockChanged = before !== undefined && isLocked !== (before.locked === true);
   const refusal =
-    (isLockNew ? await authority.onWorkspace(subject, [lockVerb], { namespace, name }) : undefined) ??
+    (isLockChanged ? await authority.onWorkspace(subject, [lockVerb], { namespace, name }) : undefined) ??
     (account === undefined ? undefined : await authority.useAccount(subject, { namespace, name: account })) ??
     (spec.agentPool === undefined
       ? undefined
       : await authority.usePool(subject, { namespace, name: spec.agentPool }));
-  return withAuthority(authority, refusal, response);
+  return applyAuthorizationMode(authority, refusal, response);
 }
 
 async function reviewRun(
   deps: IacDeps,
-  authority: IacAuthority,
+  authority: IacAuthorizer,
   request: ReviewRequest,
   run: TerraformRun,
 ): Promise<ReviewResponse> {
-  if (request.operation === 'UPDATE') return responseTo([IMMUTABLE]);
-  const response = responseTo(runProblems(run.spec));
+  if (request.operation === 'UPDATE') return responseForProblems([IMMUTABLE]);
+  const response = responseForProblems(runProblems(run.spec));
   if (!response.allowed) return response;
   const { namespace } = request;
   const { name } = run.spec.workspaceRef;
   // Authorize first, before any check that reveals information about the workspace.
   const by = { subject: subjectOf(request), namespace };
-  const refusal = await checkRights(authority, by, run);
-  if (refusal !== undefined && authority.mode === 'Enforce') return refusedBy(refusal);
+  const refusal = await checkRunPermissions(authority, by, run);
+  if (refusal !== undefined && authority.mode === 'Enforce') return forbiddenResponse(refusal);
   const workspace = await findWorkspace(deps, namespace, name);
-  if (workspace === undefined) return refusedBy(noWorkspace(namespace, name));
-  const late = checkRequestedAt(run, new Date(deps.kube.now()));
-  const unfit = late ?? checkFits(deps.runIndex, workspace, run);
-  if (unfit !== undefined) return refusedBy(unfit);
-  const unused = await checkUse(deps, authority, by, workspace);
-  return withAuthority(authority, refusal ?? unused, response);
+  if (workspace === undefined) return forbiddenResponse(workspaceNotFound(namespace, name));
+  const timeRefusal = checkRequestedAt(run, new Date(deps.kube.now()));
+  const workspaceRefusal = timeRefusal ?? checkWorkspaceAcceptsRun(deps.runIndex, workspace, run);
+  if (workspaceRefusal !== undefined) return forbiddenResponse(workspaceRefusal);
+  const useRefusal = await checkAccountAndPoolUse(deps, authority, by, workspace);
+  return applyAuthorizationMode(authority, refusal ?? useRefusal, response);
 }
 
 const IMMUTABLE: Problem = {
@@ -112,8 +112,8 @@ const IMMUTABLE: Problem = {
  * A global task or target receives data about every workspace in the namespace, so its author must be allowed to update
  * all of them. The author must also be allowed to use the ServiceAccount that reads its keys (T1.5, T1.7).
  */
-async function reviewCalled(
-  authority: IacAuthority,
+async function reviewTaskOrTarget(
+  authority: IacAuthorizer,
   request: ReviewRequest,
   { isGlobal, serviceAccountName: account }: RunTask['spec'] | NotificationTarget['spec'],
 ): Promise<ReviewResponse> {
@@ -122,12 +122,12 @@ async function reviewCalled(
   const refusal =
     (isGlobal === true ? await authority.updateAll(subject, namespace) : undefined) ??
     (account === undefined ? undefined : await authority.useAccount(subject, { namespace, name: account }));
-  return withAuthority(authority, refusal, allowed());
+  return applyAuthorizationMode(authority, refusal, allowedResponse());
 }
 
 async function reviewTrigger(
   { caches }: IacDeps,
-  authority: IacAuthority,
+  authority: IacAuthorizer,
   request: ReviewRequest,
   trigger: RunTrigger,
 ): Promise<ReviewResponse> {
@@ -139,20 +139,20 @@ async function reviewTrigger(
       namespace: source.namespace ?? namespace,
       name: source.name,
     })) ?? (await authority.onWorkspace(subject, ['apply'], { namespace, name: target.name }));
-  if (refusal !== undefined && authority.mode === 'Enforce') return refusedBy(refusal);
+  if (refusal !== undefined && authority.mode === 'Enforce') return forbiddenResponse(refusal);
   const uid = trigger.metadata.uid ?? '';
   const others = caches.triggers.list().filter(({ metadata }) => metadata.uid !== uid);
   const own = { ...trigger, metadata: { ...trigger.metadata, namespace } };
-  const circle = circlesOf([...others, own]).get(uid);
-  if (circle !== undefined) return refusedBy({ reason: 'Cycle', message: circleMessage(circle) });
-  return withAuthority(authority, refusal, allowed());
+  const cycle = findTriggerCycles([...others, own]).get(uid);
+  if (cycle !== undefined) return forbiddenResponse({ reason: 'Cycle', message: formatCycleMessage(cycle) });
+  return applyAuthorizationMode(authority, refusal, allowedResponse());
 }
 
 /** Rejects the deletion of a workspace that is still needed (T3.7). */
 async function reviewDeletion(deps: IacDeps, workspace: Workspace): Promise<ReviewResponse> {
   const { uid = '' } = workspace.metadata;
   // A workspace that never had a workflow has no state or runs to protect.
-  if (deps.server === undefined || workspace.status?.temporal === undefined) return allowed();
+  if (deps.server === undefined || workspace.status?.temporal === undefined) return allowedResponse();
   const found = await deps.server.slot(uid).then(
     (slot) => ({ slot }),
     (error: unknown) => ({
@@ -162,6 +162,6 @@ async function reviewDeletion(deps: IacDeps, workspace: Workspace): Promise<Revi
       },
     }),
   );
-  const refusal = mayNotGo(deps, workspace, found);
-  return refusal === undefined ? allowed() : refusedBy(refusal);
+  const refusal = checkWorkspaceDeletion(deps, workspace, found);
+  return refusal === undefined ? allowedResponse() : forbiddenResponse(refusal);
 }

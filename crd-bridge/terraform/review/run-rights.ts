@@ -8,11 +8,11 @@ import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import type { Subject } from '../../core/access.js';
 import { checkPlanOnly } from '../activities/pin.js';
-import { accountOf } from '../kinds/account.js';
-import { liveRuns } from '../kinds/workspace-look.js';
-import { isWaiting } from '../status/terms.js';
+import { resolveWorkspaceAccount } from '../kinds/account.js';
+import { listUnfinishedRuns } from '../kinds/workspace-look.js';
+import { isWaitingForTurn } from '../status/terms.js';
 import type { IacDeps, RunIndex } from '../types.js';
-import type { IacAuthority } from './authority.js';
+import type { IacAuthorizer } from './authority.js';
 
 /** The maximum number of waiting runs per workspace (T1.6). */
 const MAX_WAITING = 100;
@@ -24,38 +24,38 @@ export interface RunCreator {
 }
 
 /** Checks the verbs that the run needs. A run that could read the workspace's secrets also needs `update` (T1.7). */
-export async function checkRights(
-  authority: IacAuthority,
+export async function checkRunPermissions(
+  authority: IacAuthorizer,
   { subject, namespace }: RunCreator,
   { spec }: Pick<TerraformRun, 'spec'>,
 ): Promise<Refusal | undefined> {
   const workspace = { namespace, name: spec.workspaceRef.name };
   const refusal = await authority.onWorkspace(subject, verbsForRun(spec), workspace);
   if (refusal !== undefined) return refusal;
-  const isWider =
+  const canReadSecrets =
     spec.configuration !== undefined ||
     (spec.variables ?? []).some(
       ({ variableType, valueFrom }) =>
         variableType === 'environment' || valueFrom?.secretKeyRef !== undefined,
     );
-  if (!isWider) return undefined;
-  const wider = await authority.onWorkspace(subject, ['update'], workspace);
-  return wider === undefined
+  if (!canReadSecrets) return undefined;
+  const updateRefusal = await authority.onWorkspace(subject, ['update'], workspace);
+  return updateRefusal === undefined
     ? undefined
     : {
-        ...wider,
-        message: `a run's own configuration, environment variables or variables from Secrets can read the secrets of its workspace: ${wider.message}`,
+        ...updateRefusal,
+        message: `a run's own configuration, environment variables or variables from Secrets can read the secrets of its workspace: ${updateRefusal.message}`,
       };
 }
 
 /** The creator of a run acts as the workspace's ServiceAccount. */
-export async function checkUse(
+export async function checkAccountAndPoolUse(
   { settings }: Pick<IacDeps, 'settings'>,
-  authority: IacAuthority,
+  authority: IacAuthorizer,
   { subject, namespace }: RunCreator,
   { spec }: Pick<Workspace, 'spec'>,
 ): Promise<Refusal | undefined> {
-  const account = accountOf(spec, settings);
+  const account = resolveWorkspaceAccount(spec, settings);
   return (
     (account === undefined ? undefined : await authority.useAccount(subject, { namespace, name: account })) ??
     (spec.agentPool === undefined
@@ -65,7 +65,7 @@ export async function checkUse(
 }
 
 /** Returns a refusal if the workspace cannot accept this run now. */
-export const checkFits = (
+export const checkWorkspaceAcceptsRun = (
   runIndex: RunIndex,
   workspace: Workspace,
   run: Pick<TerraformRun, 'spec'>,
@@ -83,7 +83,9 @@ function checkDeleted({ metadata }: Workspace, { spec }: Pick<TerraformRun, 'spe
 }
 
 function checkQueue(runIndex: RunIndex, workspace: Workspace): Refusal | undefined {
-  const waiting = liveRuns(runIndex, workspace).filter(({ status }) => isWaiting(status)).length;
+  const waiting = listUnfinishedRuns(runIndex, workspace).filter(({ status }) =>
+    isWaitingForTurn(status),
+  ).length;
   return waiting < MAX_WAITING
     ? undefined
     : {

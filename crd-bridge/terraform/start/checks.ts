@@ -1,20 +1,20 @@
 /** Prevents a run from starting by accident, too late or twice. The checks use only the object itself (T1.3). */
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
-import { isGitOps, restoreKey, trackingKey } from '../../core/foreign-marks.js';
+import { isGitOps, findRestoreKey, findGitOpsTrackingKey } from '../../core/foreign-marks.js';
 import { checkRequestTime, requestTooOld } from '../../core/request-time.js';
 
 const START_DEADLINE_SECONDS = 900;
-type Asked = Pick<TerraformRun, 'metadata' | 'spec'>;
+type RunToCheck = Pick<TerraformRun, 'metadata' | 'spec'>;
 
 /** Returns a refusal if the run must never start. */
-export function checkStart(run: Asked, now: Date): Refusal | undefined {
-  return checkCopy(run) ?? checkRequestedAt(run, now) ?? checkDeadline(run, now);
+export function checkTfRunStart(run: RunToCheck, now: Date): Refusal | undefined {
+  return checkRestoredCopy(run) ?? checkRequestedAt(run, now) ?? checkDeadline(run, now);
 }
 
 /** A run that a backup tool has restored has already been executed. */
-function checkCopy({ metadata }: Asked): Refusal | undefined {
-  const key = restoreKey(metadata);
+function checkRestoredCopy({ metadata }: RunToCheck): Refusal | undefined {
+  const key = findRestoreKey(metadata);
   return key === undefined
     ? undefined
     : {
@@ -27,13 +27,13 @@ function checkCopy({ metadata }: Asked): Refusal | undefined {
  * Compares `spec.requestedAt` with the current time, so that a tool that reapplies the manifest does not start the run
  * again.
  */
-export function checkRequestedAt({ metadata, spec }: Asked, now: Date): Refusal | undefined {
+export function checkRequestedAt({ metadata, spec }: RunToCheck, now: Date): Refusal | undefined {
   const { requestedAt, startDeadlineSeconds = START_DEADLINE_SECONDS } = spec;
   if (requestedAt === undefined) {
     return isGitOps(metadata)
       ? requestTooOld(
-          `"${trackingKey(metadata) ?? ''}" shows that a GitOps tool manages this run, but the run has no request time`,
-          AGAIN,
+          `"${findGitOpsTrackingKey(metadata) ?? ''}" shows that a GitOps tool manages this run, but the run has no request time`,
+          RETRY_HINT,
         )
       : undefined;
   }
@@ -43,13 +43,13 @@ export function checkRequestedAt({ metadata, spec }: Asked, now: Date): Refusal 
       message: `spec.requestedAt: is ${JSON.stringify(requestedAt)}; must be a time such as 2026-01-31T09:00:00Z`,
     };
   }
-  return checkRequestTime({ requestedAt, seconds: startDeadlineSeconds }, { now, again: AGAIN });
+  return checkRequestTime({ requestedAt, seconds: startDeadlineSeconds }, { now, again: RETRY_HINT });
 }
 
 /** The suggested fix for a request that is too old. */
-const AGAIN = 'create a run';
+const RETRY_HINT = 'create a run';
 
-function checkDeadline({ metadata, spec }: Asked, now: Date): Refusal | undefined {
+function checkDeadline({ metadata, spec }: RunToCheck, now: Date): Refusal | undefined {
   const seconds = spec.startDeadlineSeconds ?? START_DEADLINE_SECONDS;
   const deadline = Date.parse(metadata.creationTimestamp ?? '') + seconds * 1000;
   if (Number.isNaN(deadline) || now.getTime() <= deadline) return undefined;

@@ -10,13 +10,13 @@ export async function findWorkspace(
 ): Promise<Workspace | undefined> {
   const cached = caches.workspaces.get(namespace, name);
   if (cached !== undefined) return cached;
-  const live = await liveWorkspace({ kube }, namespace, name);
+  const live = await getLiveWorkspace({ kube }, namespace, name);
   if (live !== undefined) caches.workspaces.learn(live);
   return live;
 }
 
 /** Reads a workspace from the API server. */
-export const liveWorkspace = (
+export const getLiveWorkspace = (
   { kube }: Pick<IacDeps, 'kube'>,
   namespace: string,
   name: string,
@@ -26,7 +26,7 @@ export const liveWorkspace = (
 /**
  * Reads a run from the API server. Returns undefined if it was deleted or replaced by another run with the same name.
  */
-export async function liveRun(
+export async function getLiveTfRun(
   { kube }: Pick<IacDeps, 'kube'>,
   { metadata: { namespace = '', name, uid } }: Pick<CachedRun, 'metadata'>,
 ): Promise<CachedRun | undefined> {

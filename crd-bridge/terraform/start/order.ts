@@ -2,7 +2,7 @@
 import { isObject, parseJson } from '../../../api/core/json.js';
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
 import { runWorkflowId, type QueuedRun } from '../../../workflows/terraform/contract.js';
-import { isWaiting, typeOf } from '../status/terms.js';
+import { isWaitingForTurn, normalizeRunType } from '../status/terms.js';
 import type { CachedRun, IacDeps } from '../types.js';
 
 /**
@@ -23,27 +23,27 @@ const byCreation = (one: CachedRun, other: CachedRun): number =>
  * Returns the runs that wait for the slot ahead of this one, oldest first. Plan-only and reconcile runs do not queue
  * behind others.
  */
-export function runsAhead({ runIndex }: Pick<IacDeps, 'runIndex'>, run: CachedRun): CachedRun[] {
-  const needsSlot = ({ spec }: CachedRun): boolean => typeOf(spec) === 'plan_and_apply';
+export function listRunsAhead({ runIndex }: Pick<IacDeps, 'runIndex'>, run: CachedRun): CachedRun[] {
+  const needsSlot = ({ spec }: CachedRun): boolean => normalizeRunType(spec) === 'plan_and_apply';
   if (!needsSlot(run) || run.spec.reconcile === true) return [];
   return runIndex
     .of(run.metadata.namespace, run.spec.workspaceRef.name)
     .filter(
       (other) =>
-        needsSlot(other) && isWaiting(other.status) && other.metadata.deletionTimestamp === undefined,
+        needsSlot(other) && isWaitingForTurn(other.status) && other.metadata.deletionTimestamp === undefined,
     )
     .filter((other) => byCreation(other, run) < 0)
     .toSorted(byCreation);
 }
 
 /** Converts a run to an entry in its workspace's queue. */
-export function queuedRun({ cluster }: Pick<IacDeps, 'cluster'>, run: CachedRun): QueuedRun {
+export function toQueuedRun({ cluster }: Pick<IacDeps, 'cluster'>, run: CachedRun): QueuedRun {
   const { uid = '', namespace = '', name } = run.metadata;
   return {
     run: uid,
     name,
     workflowId: runWorkflowId(cluster, { namespace, name, uid }),
-    type: typeOf(run.spec),
+    type: normalizeRunType(run.spec),
     isReconcile: run.spec.reconcile === true,
     createdAt: new Date(createdMs(run)).toISOString(),
   };

@@ -9,63 +9,63 @@ import type { TfRunInput } from '../../../workflows/terraform/contract.js';
 import { findCondition } from '../../core/conditions.js';
 import type { PreparedRun, StartDecision } from '../../core/kind.js';
 import { refOf } from '../../core/object-ref.js';
-import { endRun, holdRun } from '../status/write-run.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
-import { typeOf } from '../status/terms.js';
+import { writeTfRunEnd, markTfRunWaiting } from '../status/write-run.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
+import { normalizeRunType } from '../status/terms.js';
 import { NO_SERVER } from '../types.js';
 import type { CachedRun, IacDeps } from '../types.js';
-import { checkStart } from './checks.js';
+import { checkTfRunStart } from './checks.js';
 import { findWorkspace } from './find-workspace.js';
-import { runsAhead } from './order.js';
-import { requesterOf } from './requester.js';
-import { runStamps } from './run-stamps.js';
+import { listRunsAhead } from './order.js';
+import { readVerifiedRequester } from './requester.js';
+import { createRunStamps } from './run-stamps.js';
 
 /** The requeue delay while a start is blocked. */
-const LOOK_MS = 5_000;
-const ADMISSION_LOOK_MS = 1_000;
-const ORDER_LOOK_MS = 250;
+const REQUEUE_MS = 5_000;
+const ADMISSION_REQUEUE_MS = 1_000;
+const ORDER_REQUEUE_MS = 250;
 
 /** Runs all checks and preparation for the start. Idempotent. */
-export async function prepareStart(deps: IacDeps, run: CachedRun): Promise<StartDecision> {
-  if (deps.server === undefined) return wait(deps, run, NO_SERVER, LOOK_MS);
+export async function prepareTfRunStart(deps: IacDeps, run: CachedRun): Promise<StartDecision> {
+  if (deps.server === undefined) return wait(deps, run, NO_SERVER, REQUEUE_MS);
   const admission = await awaitAdmission(deps, run);
   if (admission !== undefined) return admission;
-  const refusal = checkStart(run, new Date(deps.kube.now()));
+  const refusal = checkTfRunStart(run, new Date(deps.kube.now()));
   if (refusal !== undefined) return refuse(deps, run, refusal);
   const { namespace = '' } = run.metadata;
   const { name } = run.spec.workspaceRef;
   const workspace = await findWorkspace(deps, namespace, name);
-  if (workspace === undefined) return refuse(deps, run, noWorkspace(namespace, name));
+  if (workspace === undefined) return refuse(deps, run, workspaceNotFound(namespace, name));
   if (workspace.metadata.deletionTimestamp !== undefined && run.spec.isDestroy !== true) {
     return refuse(deps, run, {
       reason: 'WorkspaceDeleted',
       message: `not started: workspace "${namespace}/${name}" is being deleted; only runs with isDestroy are allowed`,
     });
   }
-  if (runsAhead(deps, run).some((other) => isAboutToStart(deps, other)))
-    return { kind: 'wait', ms: ORDER_LOOK_MS };
-  if (!(await hold(deps, run))) return { kind: 'refused' };
-  return { kind: 'start', prepared: prepared(deps, run, workspace) };
+  if (listRunsAhead(deps, run).some((other) => isAboutToStart(deps, other)))
+    return { kind: 'wait', ms: ORDER_REQUEUE_MS };
+  if (!(await addFinalizer(deps, run))) return { kind: 'refused' };
+  return { kind: 'start', prepared: buildPreparedRun(deps, run, workspace) };
 }
 
 /** Whether a run has no workflow yet and nothing of its own prevents it from starting. */
 const isAboutToStart = ({ kube }: IacDeps, run: CachedRun): boolean =>
   run.status?.temporal === undefined &&
   findCondition(run.status?.conditions, 'Progressing')?.reason !== 'NotSealed' &&
-  checkStart(run, new Date(kube.now())) === undefined;
+  checkTfRunStart(run, new Date(kube.now())) === undefined;
 
-export const noWorkspace = (namespace: string, name: string): Refusal => ({
+export const workspaceNotFound = (namespace: string, name: string): Refusal => ({
   reason: 'WorkspaceNotFound',
   message: `spec.workspaceRef.name: workspace "${namespace}/${name}" not found`,
 });
 
 async function wait(deps: IacDeps, run: CachedRun, why: Refusal, ms: number): Promise<StartDecision> {
-  await holdRun(deps, run, why);
+  await markTfRunWaiting(deps, run, why);
   return { kind: 'wait', ms };
 }
 
 async function refuse(deps: IacDeps, run: CachedRun, refusal: Refusal): Promise<StartDecision> {
-  await endRun(deps, refOf(run), { phase: 'failed', ...refusal }, { unstarted: true });
+  await writeTfRunEnd(deps, refOf(run), { phase: 'failed', ...refusal }, { unstarted: true });
   return { kind: 'refused' };
 }
 
@@ -74,17 +74,17 @@ async function refuse(deps: IacDeps, run: CachedRun, refusal: Refusal): Promise<
  * starts.
  */
 async function awaitAdmission(deps: IacDeps, run: CachedRun): Promise<StartDecision | undefined> {
-  const isAsked = deps.settings.isVerified && deps.isAdmitted(run.metadata.namespace ?? '');
-  if (!isAsked) return undefined;
+  const isRequired = deps.settings.isVerified && deps.isAdmitted(run.metadata.namespace ?? '');
+  if (!isRequired) return undefined;
   const missing = deps.admissionMissing();
   if (missing !== undefined) {
     const why = {
       reason: 'AdmissionNotReady',
       message: `runs cannot start until the admission webhook is ready: ${missing}`,
     };
-    return wait(deps, run, why, ADMISSION_LOOK_MS);
+    return wait(deps, run, why, ADMISSION_REQUEUE_MS);
   }
-  const found = await runStamps(deps.sealer).judge(run);
+  const found = await createRunStamps(deps.sealer).verify(run);
   switch (found.kind) {
     case 'admitted':
       return undefined;
@@ -93,7 +93,7 @@ async function awaitAdmission(deps: IacDeps, run: CachedRun): Promise<StartDecis
         reason: 'NotSealed',
         message: `its admission stamp was signed with key "${found.keyId}", which is not in the seal keyring; check Secret drover-seal`,
       };
-      return wait(deps, run, why, ADMISSION_LOOK_MS);
+      return wait(deps, run, why, ADMISSION_REQUEUE_MS);
     }
     case 'copy':
     case 'refused':
@@ -102,7 +102,7 @@ async function awaitAdmission(deps: IacDeps, run: CachedRun): Promise<StartDecis
 }
 
 /** @returns false if the run is deleted or terminating */
-async function hold({ caches, writer }: IacDeps, run: CachedRun): Promise<boolean> {
+async function addFinalizer({ caches, writer }: IacDeps, run: CachedRun): Promise<boolean> {
   const written = await writer.metadata(caches.runs, refOf(run), ({ metadata }) => {
     const finalizers = metadata.finalizers ?? [];
     const isHeld = finalizers.includes(IAC_FINALIZERS.run) || metadata.deletionTimestamp !== undefined;
@@ -111,7 +111,7 @@ async function hold({ caches, writer }: IacDeps, run: CachedRun): Promise<boolea
   return written.kind !== 'gone' && written.object.metadata.deletionTimestamp === undefined;
 }
 
-function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): PreparedRun {
+function buildPreparedRun(deps: IacDeps, run: CachedRun, workspace: Workspace): PreparedRun {
   const { cluster, temporal, workflows, writer, caches, runs } = deps;
   const { namespace = '', name, uid = '', creationTimestamp = '' } = run.metadata;
   const object = { namespace, name, uid };
@@ -119,7 +119,7 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
   const input: TfRunInput = {
     cluster,
     object,
-    type: typeOf(run.spec),
+    type: normalizeRunType(run.spec),
     isReconcile: run.spec.reconcile === true,
     workspace: { name: workspace.metadata.name, uid: workspace.metadata.uid ?? '' },
     createdAt: creationTimestamp,
@@ -127,7 +127,7 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
     times: { kill: deps.settings.killAfterMs, hostSilent: deps.settings.hostSilenceMs },
   };
   const taskQueue = taskQueues(cluster).worker;
-  const requester = requesterOf(deps, run)?.user;
+  const requester = readVerifiedRequester(deps, run)?.user;
   return {
     start: () =>
       workflows.start({
@@ -146,11 +146,11 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
       const isOwn =
         found?.type === TF_WORKFLOWS.run &&
         found.taskQueue === taskQueue &&
-        isOnlyKill(given?.times) &&
+        hasOnlyKillTime(given?.times) &&
         canonicalJson({ ...given, mirror: null, times: null }) ===
           canonicalJson({ ...input, mirror: null, times: null });
       if (isOwn) return true;
-      await endRun(
+      await writeTfRunEnd(
         deps,
         object,
         {
@@ -164,7 +164,7 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
     },
     async record({ runId }) {
       const written = await writer.status(caches.runs, object, ({ status }) =>
-        status?.temporal !== undefined || isEnd(status?.phase)
+        status?.temporal !== undefined || isTerminalRunPhase(status?.phase)
           ? undefined
           : {
               ...status,
@@ -180,12 +180,12 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
             },
       );
       // If the run was canceled or deleted in the meantime, the new workflow has nothing to do.
-      const isWanted = written.kind !== 'gone' && !isEnd(written.object.status?.phase);
+      const isWanted = written.kind !== 'gone' && !isTerminalRunPhase(written.object.status?.phase);
       if (!isWanted) await runs.signalCancel(workflowId, { reason: 'the run has already ended' });
     },
   };
 }
 
 /** Whether `times` sets nothing but the kill delay. Older bridge builds set no times at all. */
-const isOnlyKill = (times: TfRunInput['times']): boolean =>
+const hasOnlyKillTime = (times: TfRunInput['times']): boolean =>
   Object.keys(times ?? {}).every((name) => name === 'kill');

@@ -11,13 +11,13 @@ interface Annotated {
  * Returns the user who requested an object. Returns undefined without admission, because any user could have set the
  * annotations.
  */
-export function requesterOf(
+export function readVerifiedRequester(
   deps: Pick<IacDeps, 'isAdmitted' | 'settings'>,
   { metadata }: Annotated,
 ): Subject | undefined {
   const { annotations = {}, namespace = '' } = metadata;
   if (!deps.settings.isVerified || !deps.isAdmitted(namespace)) return undefined;
-  const whole = readRequester(annotations[IAC_ANNOTATIONS.requester]);
+  const subject = readRequester(annotations[IAC_ANNOTATIONS.requester]);
   const user = annotations[IAC_ANNOTATIONS.requestedBy];
-  return whole ?? (user === undefined ? undefined : { user });
+  return subject ?? (user === undefined ? undefined : { user });
 }

@@ -4,7 +4,7 @@ import type { Sealer } from '../../../api/core/seal.js';
 import { createAdmissionStamps } from '../../core/admission-stamp.js';
 import type { AdmissionStamps } from '../../core/admission-stamp.js';
 
-export const runStamps = (sealer: Pick<Sealer, 'seal' | 'verify'>): AdmissionStamps =>
+export const createRunStamps = (sealer: Pick<Sealer, 'seal' | 'verify'>): AdmissionStamps =>
   createAdmissionStamps(sealer, {
     kind: 'TerraformRun',
     annotation: IAC_ANNOTATIONS.admission,

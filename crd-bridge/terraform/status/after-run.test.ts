@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { StoredPlan } from '../../../api/terraform/run-pin.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
-import { afterEnd } from './after-run.js';
-import { beyond } from './retention.js';
+import { workspaceStatusAfterRun } from './after-run.js';
+import { selectRunsBeyondLimit } from './retention.js';
 
 const at = '2026-11-02T00:00:00Z';
 const run = (
@@ -40,13 +40,16 @@ it('changes stay in doubt when the reconcile run adds more [T8.9]', () => {
     { type: 'plan_and_apply', reconcile: true },
     { phase: 'apply_unknown', inDoubt: [doubt('a.new'), doubt('a.known')] },
   );
-  const after = afterEnd({ inDoubt: [doubt('a.known'), doubt('a.old')] }, reconcile, { at });
+  const after = workspaceStatusAfterRun({ inDoubt: [doubt('a.known'), doubt('a.old')] }, reconcile, { at });
   expect(after?.inDoubt?.map(({ address }) => address)).toEqual(['a.new', 'a.known', 'a.old']);
 });
 
 describe('workspace drift [T13.3]', () => {
   it("is set from a check's findings, with a digest that does not depend on their order", () => {
-    const found = afterEnd(undefined, check({ phase: 'success' }), { at, plan: plan(['a.b', 'a.c']) });
+    const found = workspaceStatusAfterRun(undefined, check({ phase: 'success' }), {
+      at,
+      plan: plan(['a.b', 'a.c']),
+    });
     expect(found?.drift).toMatchObject({
       hasDrift: true,
       driftCount: 2,
@@ -54,35 +57,50 @@ describe('workspace drift [T13.3]', () => {
       resources: ['a.b', 'a.c'],
     });
     expect(driftedOf(found)).toBe('True');
-    const other = afterEnd(undefined, check({ phase: 'success' }), { at, plan: plan(['a.c', 'a.b']) });
+    const other = workspaceStatusAfterRun(undefined, check({ phase: 'success' }), {
+      at,
+      plan: plan(['a.c', 'a.b']),
+    });
     expect(other?.drift?.digest).toBe(found?.drift?.digest);
-    expect(driftedOf(afterEnd(found, check({ phase: 'success' }), { at, plan: plan([]) }))).toBe('False');
+    expect(
+      driftedOf(workspaceStatusAfterRun(found, check({ phase: 'success' }), { at, plan: plan([]) })),
+    ).toBe('False');
   });
 
   it('keeps its findings after a failed check and ignores an outdated check', () => {
-    const found = afterEnd(undefined, check({ phase: 'success' }), { at, plan: plan(['a.b']) });
-    const failed = afterEnd(found, check({ phase: 'failed', message: 'boom' }), { at });
+    const found = workspaceStatusAfterRun(undefined, check({ phase: 'success' }), {
+      at,
+      plan: plan(['a.b']),
+    });
+    const failed = workspaceStatusAfterRun(found, check({ phase: 'failed', message: 'boom' }), { at });
     expect(failed?.drift).toMatchObject({ hasDrift: true, checkStatus: 'failed', errorMessage: 'boom' });
     expect(driftedOf(failed)).toBe('Unknown');
     const early = check({ phase: 'success', completionTime: '2026-11-01T00:00:00Z' });
-    expect(afterEnd(found, early, { at, plan: plan([]) })).toBeUndefined();
+    expect(workspaceStatusAfterRun(found, early, { at, plan: plan([]) })).toBeUndefined();
   });
 
   it('is cleared only by a successful run without targets', () => {
-    const found = afterEnd(undefined, check({ phase: 'success' }), { at, plan: plan(['a.b']) });
-    expect(afterEnd(found, run({ targets: ['a.b'] }, { phase: 'applied' }), { at })).toBeUndefined();
-    expect(afterEnd(found, run({}, { phase: 'failed' }), { at })).toBeUndefined();
-    const cleared = afterEnd(found, run({}, { phase: 'applied' }), { at });
+    const found = workspaceStatusAfterRun(undefined, check({ phase: 'success' }), {
+      at,
+      plan: plan(['a.b']),
+    });
+    expect(
+      workspaceStatusAfterRun(found, run({ targets: ['a.b'] }, { phase: 'applied' }), { at }),
+    ).toBeUndefined();
+    expect(workspaceStatusAfterRun(found, run({}, { phase: 'failed' }), { at })).toBeUndefined();
+    const cleared = workspaceStatusAfterRun(found, run({}, { phase: 'applied' }), { at });
     expect([cleared?.drift?.hasDrift, driftedOf(cleared)]).toEqual([false, 'False']);
   });
 });
 
 it('changes stay in doubt until a run has reconciled them [T8.9]', () => {
   const inDoubt = [{ address: 'a.b', action: 'create' }];
-  const unknown = afterEnd(undefined, run({}, { phase: 'apply_unknown', inDoubt }), { at });
+  const unknown = workspaceStatusAfterRun(undefined, run({}, { phase: 'apply_unknown', inDoubt }), { at });
   expect(unknown?.inDoubt).toEqual(inDoubt);
-  expect(afterEnd(unknown, run({}, { phase: 'applied' }), { at })?.inDoubt).toEqual(inDoubt);
-  expect(afterEnd(unknown, run({ reconcile: true }, { phase: 'applied' }), { at })?.inDoubt).toBeUndefined();
+  expect(workspaceStatusAfterRun(unknown, run({}, { phase: 'applied' }), { at })?.inDoubt).toEqual(inDoubt);
+  expect(
+    workspaceStatusAfterRun(unknown, run({ reconcile: true }, { phase: 'applied' }), { at })?.inDoubt,
+  ).toBeUndefined();
 });
 
 it('deletes finished runs beyond the limit, oldest first, but keeps apply_unknown runs', () => {
@@ -94,6 +112,6 @@ it('deletes finished runs beyond the limit, oldest first, but keeps apply_unknow
     ended('2', 'applied'),
     run({}, { phase: 'running' }, '4'),
   ];
-  expect(beyond(runs, 1).map(({ metadata }) => metadata.name)).toEqual(['2']);
-  expect(beyond(runs, 2)).toEqual([]);
+  expect(selectRunsBeyondLimit(runs, 1).map(({ metadata }) => metadata.name)).toEqual(['2']);
+  expect(selectRunsBeyondLimit(runs, 2)).toEqual([]);
 });

@@ -11,8 +11,8 @@ import { refOf } from '../../core/object-ref.js';
 import type { ObjectRef } from '../../../workflows/core/contract.js';
 import { findWorkspace } from '../start/find-workspace.js';
 import type { CachedRun, IacDeps } from '../types.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
-import { typeOf } from './terms.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
+import { normalizeRunType } from './terms.js';
 
 /** The maximum number of drifted addresses in status. */
 const MAX_DRIFTED = 50;
@@ -20,17 +20,17 @@ const MAX_MESSAGE = 4096;
 /** The maximum number of in-doubt resources in status. */
 const MAX_DOUBTS = 200;
 
-export async function afterRun(deps: IacDeps, run: CachedRun): Promise<void> {
+export async function finalizeEndedRun(deps: IacDeps, run: CachedRun): Promise<void> {
   const { uid = '', namespace = '' } = run.metadata;
-  if (!isEnd(run.status?.phase) || deps.server === undefined) return;
-  const plan = typeOf(run.spec) === 'drift_check' ? await deps.server.planOf(uid) : undefined;
+  if (!isTerminalRunPhase(run.status?.phase) || deps.server === undefined) return;
+  const plan = normalizeRunType(run.spec) === 'drift_check' ? await deps.server.planOf(uid) : undefined;
   const workspace = await findWorkspace(deps, namespace, run.spec.workspaceRef.name);
-  if (workspace !== undefined) await tellStatus(deps, workspace, run, plan);
+  if (workspace !== undefined) await updateWorkspaceStatus(deps, workspace, run, plan);
   await deps.server.finish(uid);
 }
 
 /** Finalizes a run whose object was deleted, so that the server eventually removes its data (T5.1). */
-export async function afterGone(
+export async function finalizeDeletedRun(
   { server }: Pick<IacDeps, 'server'>,
   { namespace, name, uid }: ObjectRef,
 ): Promise<void> {
@@ -39,7 +39,7 @@ export async function afterGone(
   if (pin !== undefined && pin.namespace === namespace && pin.runName === name) await server?.finish(uid);
 }
 
-async function tellStatus(
+async function updateWorkspaceStatus(
   deps: IacDeps,
   workspace: Workspace,
   run: CachedRun,
@@ -47,11 +47,11 @@ async function tellStatus(
 ): Promise<void> {
   const at = deps.now().toISOString();
   await deps.writer.status(deps.caches.workspaces, refOf(workspace), ({ status }) =>
-    afterEnd(status, run, { at, ...(plan !== undefined && { plan }) }),
+    workspaceStatusAfterRun(status, run, { at, ...(plan !== undefined && { plan }) }),
   );
 }
 
-type Ended = Pick<CachedRun, 'metadata' | 'spec' | 'status'>;
+type EndedRun = Pick<CachedRun, 'metadata' | 'spec' | 'status'>;
 /** The current time and, for a drift check, its plan. */
 interface EndFacts {
   at: string;
@@ -59,17 +59,17 @@ interface EndFacts {
 }
 
 /** Returns a workspace's status after one of its runs has finished, or undefined if nothing changes. Pure. */
-export function afterEnd(
+export function workspaceStatusAfterRun(
   status: WorkspaceStatus | undefined,
-  run: Ended,
+  run: EndedRun,
   facts: EndFacts,
 ): WorkspaceStatus | undefined {
-  const type = typeOf(run.spec);
+  const type = normalizeRunType(run.spec);
   if (type === 'drift_check') return withDrift(status, run, facts);
   const { phase, inDoubt = [] } = run.status ?? {};
-  if (phase === 'apply_unknown') return { ...status, inDoubt: allDoubts(status?.inDoubt ?? [], inDoubt) };
-  const isWhole = (run.spec.targets ?? []).length === 0 && type === 'plan_and_apply';
-  if (!isWhole || (phase !== 'applied' && phase !== 'planned_and_finished')) return undefined;
+  if (phase === 'apply_unknown') return { ...status, inDoubt: mergeInDoubt(status?.inDoubt ?? [], inDoubt) };
+  const isFullApply = (run.spec.targets ?? []).length === 0 && type === 'plan_and_apply';
+  if (!isFullApply || (phase !== 'applied' && phase !== 'planned_and_finished')) return undefined;
   const { inDoubt: doubted, drift, ...rest } = status ?? {};
   const keepsDoubt = doubted !== undefined && run.spec.reconcile !== true;
   const next: WorkspaceStatus = { ...rest, ...(keepsDoubt && { inDoubt: doubted }) };
@@ -77,7 +77,7 @@ export function afterEnd(
   // This run has eliminated any drift that was detected before it started.
   const { checkStatus, lastCheckAt } = drift;
   const cleared = { checkStatus, hasDrift: false, ...(lastCheckAt !== undefined && { lastCheckAt }) };
-  return drifted({ ...next, drift: cleared }, 'False', {
+  return withDriftedCondition({ ...next, drift: cleared }, 'False', {
     reason: 'NoDrift',
     message: 'a run without targets has completed since the last check',
     at: facts.at,
@@ -87,14 +87,14 @@ export function afterEnd(
 type Doubt = NonNullable<WorkspaceStatus['inDoubt']>[number];
 
 /** Resources stay in doubt even if the reconcile run adds more of its own. */
-function allDoubts(known: readonly Doubt[], more: readonly Doubt[]): Doubt[] {
+function mergeInDoubt(known: readonly Doubt[], more: readonly Doubt[]): Doubt[] {
   const all = new Map([...more, ...known].map((doubt) => [`${doubt.action} ${doubt.address}`, doubt]));
   return [...all.values()].slice(0, MAX_DOUBTS);
 }
 
 function withDrift(
   status: WorkspaceStatus | undefined,
-  { status: ended }: Ended,
+  { status: ended }: EndedRun,
   { at, plan }: EndFacts,
 ): WorkspaceStatus | undefined {
   const lastCheckAt = ended?.completionTime ?? at;
@@ -111,7 +111,7 @@ function withDrift(
       errorMessage: message,
       lastCheckAt,
     } as const;
-    return drifted({ ...status, drift }, 'Unknown', { reason: 'CheckFailed', message, at });
+    return withDriftedCondition({ ...status, drift }, 'Unknown', { reason: 'CheckFailed', message, at });
   }
   const { driftedCount, drifted: addresses, hasChanges, outputs } = found;
   // The same digest that the workflow uses to distinguish one drift from another.
@@ -125,19 +125,19 @@ function withDrift(
     ...(hasChanges && { digest, resources: addresses.slice(0, MAX_DRIFTED) }),
   };
   return hasChanges
-    ? drifted({ ...status, drift }, 'True', {
+    ? withDriftedCondition({ ...status, drift }, 'True', {
         reason: 'Drift',
         message: `${driftedCount} resources differ from the state`,
         at,
       })
-    : drifted({ ...status, drift }, 'False', {
+    : withDriftedCondition({ ...status, drift }, 'False', {
         reason: 'NoDrift',
         message: 'the real resources match the state',
         at,
       });
 }
 
-const drifted = (
+const withDriftedCondition = (
   status: WorkspaceStatus,
   value: 'True' | 'False' | 'Unknown',
   { reason, message, at }: { reason: string; message: string; at: string },

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { TfRunUpdate } from '../../../workflows/terraform/contract-updates.js';
-import { mergeRun, smallerRun } from './merge-run.js';
+import { mergeTfRunStatus, shrinkTfRunStatus } from './merge-run.js';
 
 const at = { now: '2026-11-01T00:00:00Z', generation: 1 };
 const progress = (
@@ -11,8 +11,8 @@ const progress = (
   progress: { phase, stage, ...more },
 });
 const conditions = (...updates: TfRunUpdate[]): Record<string, string> => {
-  const status = updates.reduce<ReturnType<typeof mergeRun> | undefined>(
-    (before, update) => mergeRun(before, update, at),
+  const status = updates.reduce<ReturnType<typeof mergeTfRunStatus> | undefined>(
+    (before, update) => mergeTfRunStatus(before, update, at),
     undefined,
   );
   return Object.fromEntries(
@@ -63,15 +63,15 @@ it('an update replaces only the sections that it contains, and truncates oversiz
   const rows = Array.from({ length: 203 }, (_, n) => ({
     ...({ resourceAddress: `r.${n}`, action: 'create', applyStatus: 'pending' } as const),
   }));
-  const first = mergeRun(
+  const first = mergeTfRunStatus(
     undefined,
     { resources: { rows, leftOut: 4 }, outputs: { a: '"x"', b: 'y'.repeat(2000) } },
     at,
   );
   expect([first.resources?.length, first.resourcesLeftOut, first.outputs]).toEqual([200, 7, { a: '"x"' }]);
-  const next = mergeRun(first, progress('running', 'nowhere', { message: 'm'.repeat(5000) }), at);
+  const next = mergeTfRunStatus(first, progress('running', 'nowhere', { message: 'm'.repeat(5000) }), at);
   expect([next.resources?.length, next.stage, next.message?.length]).toEqual([200, undefined, 4096]);
-  const small = smallerRun({
+  const small = shrinkTfRunStatus({
     ...next,
     taskResults: [
       { name: 't', stage: 'pre_plan', enforcementLevel: 'advisory', status: 'failed', message: 'long' },

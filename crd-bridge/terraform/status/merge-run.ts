@@ -4,7 +4,7 @@ import type { RunPhase, RunStage, TerraformRunStatus } from '../../../api/terraf
 import { MAX_OUTPUT_BYTES, RUN_PHASES, RUN_STAGES } from '../../../api/terraform/schema/run.js';
 import type { TfRunUpdate } from '../../../workflows/terraform/contract-updates.js';
 import { setCondition } from '../../core/conditions.js';
-import { isEnd, isGoodEnd } from '../../../api/terraform/run-ends.js';
+import { isTerminalRunPhase, isSuccessfulRunPhase } from '../../../api/terraform/run-ends.js';
 
 /** The maximum length of each list in a run's status. */
 const MAX = {
@@ -19,36 +19,36 @@ const MAX_MESSAGE = 4096;
 const MAX_TEXT = 1000;
 
 /** The time and the generation that a status update refers to. */
-export interface At {
+export interface StatusObservation {
   now: string;
   generation?: number;
 }
 
 /** Returns the status with the update applied. Each section of the update replaces the previous one. */
-export function mergeRun(
+export function mergeTfRunStatus(
   status: TerraformRunStatus | undefined,
   update: TfRunUpdate,
-  at: At,
+  at: StatusObservation,
 ): TerraformRunStatus {
   const next: TerraformRunStatus = {
     ...status,
-    ...placeOf(update),
+    ...progressFieldsOf(update),
     ...(update.plan !== undefined && update.plan),
-    ...listsOf(update),
-    ...(update.outputs !== undefined && { outputs: fitting(update.outputs) }),
+    ...listFieldsOf(update),
+    ...(update.outputs !== undefined && { outputs: limitOutputs(update.outputs) }),
     ...(at.generation !== undefined && { observedGeneration: at.generation }),
   };
-  return { ...next, conditions: conditionsOf(next, update, at) };
+  return { ...next, conditions: buildConditions(next, update, at) };
 }
 
-function placeOf({ progress }: TfRunUpdate): Partial<TerraformRunStatus> {
+function progressFieldsOf({ progress }: TfRunUpdate): Partial<TerraformRunStatus> {
   if (progress === undefined) return {};
   const { phase, stage, reason, message, startTime, completionTime, partial, host, engineVersion } = progress;
   return {
     ...(isPhase(phase) && { phase }),
     ...(isStage(stage) && { stage }),
     ...(reason !== undefined && { reason }),
-    ...(message !== undefined && { message: cut(message, MAX_MESSAGE) }),
+    ...(message !== undefined && { message: truncate(message, MAX_MESSAGE) }),
     ...(startTime !== undefined && { startTime }),
     ...(completionTime !== undefined && { completionTime }),
     ...(partial !== undefined && { partial }),
@@ -59,15 +59,16 @@ function placeOf({ progress }: TfRunUpdate): Partial<TerraformRunStatus> {
 
 const isPhase = (text: string): text is RunPhase => RUN_PHASES.some((phase) => phase === text);
 const isStage = (text: string): text is RunStage => RUN_STAGES.some((stage) => stage === text);
-const cut = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max - 1)}…` : text);
+const truncate = (text: string, max: number): string =>
+  text.length > max ? `${text.slice(0, max - 1)}…` : text;
 
-function listsOf(update: TfRunUpdate): Partial<TerraformRunStatus> {
+function listFieldsOf(update: TfRunUpdate): Partial<TerraformRunStatus> {
   const { resources, answers, tasks, triggers, notifications, inDoubt } = update;
   return {
     ...(answers !== undefined && {
       answers: answers.slice(0, MAX.answers).map(({ comment, ...answer }) => ({
         ...answer,
-        ...(comment !== undefined && { comment: cut(comment, MAX_TEXT) }),
+        ...(comment !== undefined && { comment: truncate(comment, MAX_TEXT) }),
       })),
     }),
     ...(resources !== undefined && {
@@ -77,37 +78,37 @@ function listsOf(update: TfRunUpdate): Partial<TerraformRunStatus> {
     ...(tasks !== undefined && {
       taskResults: tasks.slice(0, MAX.tasks).map(({ message, ...task }) => ({
         ...task,
-        ...(message !== undefined && { message: cut(message, MAX_TEXT) }),
+        ...(message !== undefined && { message: truncate(message, MAX_TEXT) }),
       })),
     }),
     ...(triggers !== undefined && {
       triggers: triggers.slice(0, MAX.triggers).map(({ errorMessage, ...trigger }) => ({
         ...trigger,
-        ...(errorMessage !== undefined && { errorMessage: cut(errorMessage, MAX_TEXT) }),
+        ...(errorMessage !== undefined && { errorMessage: truncate(errorMessage, MAX_TEXT) }),
       })),
     }),
     ...(notifications !== undefined && {
       notifications: notifications.slice(-MAX.notifications).map(({ errorMessage, ...delivery }) => ({
         ...delivery,
-        ...(errorMessage !== undefined && { errorMessage: cut(errorMessage, MAX_TEXT) }),
+        ...(errorMessage !== undefined && { errorMessage: truncate(errorMessage, MAX_TEXT) }),
       })),
     }),
     ...(inDoubt !== undefined && {
       inDoubt: inDoubt.slice(0, MAX.inDoubt).map(({ id, ...doubt }) => ({
         ...doubt,
-        ...(id !== undefined && { id: cut(id, MAX_TEXT) }),
+        ...(id !== undefined && { id: truncate(id, MAX_TEXT) }),
       })),
     }),
   };
 }
 
 /** Keeps as many outputs as fit the size limit, in order. */
-function fitting(outputs: Record<string, string>): Record<string, string> {
-  let left = MAX_OUTPUT_BYTES;
+function limitOutputs(outputs: Record<string, string>): Record<string, string> {
+  let remainingBytes = MAX_OUTPUT_BYTES;
   return Object.fromEntries(
     Object.entries(outputs).filter(([name, value]) => {
-      left -= Buffer.byteLength(name) + Buffer.byteLength(value);
-      return left >= 0;
+      remainingBytes -= Buffer.byteLength(name) + Buffer.byteLength(value);
+      return remainingBytes >= 0;
     }),
   );
 }
@@ -123,26 +124,35 @@ const PERMITTED_STAGES: ReadonlySet<RunStage> = new Set([
   'post_apply_run_tasks',
 ]);
 
-function conditionsOf(status: TerraformRunStatus, update: TfRunUpdate, { now, generation }: At): Condition[] {
+function buildConditions(
+  status: TerraformRunStatus,
+  update: TfRunUpdate,
+  { now, generation }: StatusObservation,
+): Condition[] {
   let conditions = [...(status.conditions ?? [])];
   const set = (type: string, value: 'True' | 'False', reason: string, message: string): void => {
     const observed = generation === undefined ? {} : { observedGeneration: generation };
     conditions = setCondition(conditions, { type, status: value, reason, message, ...observed }, now);
   };
   const { phase = 'pending', stage = 'pending', reason = phase, message = '' } = status;
-  const over = isEnd(phase);
+  const isFinished = isTerminalRunPhase(phase);
   if (update.progress !== undefined) {
     const { waiting } = update.progress;
-    set('Finished', over ? 'True' : 'False', over ? wordOf(reason) : wordOf(stage), message);
-    if (over) {
-      set('Succeeded', isGoodEnd(phase) ? 'True' : 'False', wordOf(reason), message);
+    set(
+      'Finished',
+      isFinished ? 'True' : 'False',
+      isFinished ? toConditionReason(reason) : toConditionReason(stage),
+      message,
+    );
+    if (isFinished) {
+      set('Succeeded', isSuccessfulRunPhase(phase) ? 'True' : 'False', toConditionReason(reason), message);
       set('Progressing', 'False', 'Finished', `the run is ${phase}`);
     } else if (waiting === undefined) {
-      set('Progressing', 'True', wordOf(stage), message);
+      set('Progressing', 'True', toConditionReason(stage), message);
     } else {
       set('Progressing', 'False', waiting.reason, `${waiting.message} (since ${waiting.since})`);
     }
-    approval({ phase, stage, reason, status, set });
+    setApprovedCondition({ phase, stage, reason, status, set });
   }
   if (update.stateSaved !== undefined) {
     if (update.stateSaved)
@@ -153,7 +163,7 @@ function conditionsOf(status: TerraformRunStatus, update: TfRunUpdate, { now, ge
   return conditions;
 }
 
-function approval(of: {
+function setApprovedCondition(of: {
   phase: RunPhase;
   stage: RunStage;
   reason: string;
@@ -168,7 +178,7 @@ function approval(of: {
     set('Approved', 'False', 'ApprovalPending', `plan ${digest} is waiting for approval${until}`);
   } else if (NOT_APPROVED.has(reason)) {
     set('Approved', 'False', reason, `plan ${digest} was not approved`);
-  } else if (PERMITTED_STAGES.has(stage) && !isEnd(phase)) {
+  } else if (PERMITTED_STAGES.has(stage) && !isTerminalRunPhase(phase)) {
     const users = (status.answers ?? []).filter(({ answer }) => answer === 'approve').map(({ user }) => user);
     const by = users.length === 0 ? 'the workspace has autoApply enabled' : `approved by ${users.join(', ')}`;
     set('Approved', 'True', users.length === 0 ? 'AutoApply' : 'Approved', `plan ${digest}: ${by}`);
@@ -176,22 +186,22 @@ function approval(of: {
 }
 
 /** Converts a phase or stage to a condition reason: `apply_pending` becomes `ApplyPending`. */
-const wordOf = (text: string): string =>
+const toConditionReason = (text: string): string =>
   text.replaceAll(/(?:^|_)([a-z])/g, (_, letter: string) => letter.toUpperCase());
 
 /** Drops the long fields, so that the status is small enough to store. */
-export function smallerRun(status: TerraformRunStatus): TerraformRunStatus {
+export function shrinkTfRunStatus(status: TerraformRunStatus): TerraformRunStatus {
   const { resources = [], resourcesLeftOut = 0, outputs: _, taskResults, triggers, ...rest } = status;
-  const bare = <T extends { message?: string; errorMessage?: string; url?: string }>(row: T): T => ({
-    ...row,
+  const withoutText = <T extends { message?: string; errorMessage?: string; url?: string }>(entry: T): T => ({
+    ...entry,
     message: undefined,
     errorMessage: undefined,
     url: undefined,
   });
   return {
     ...rest,
-    ...(taskResults !== undefined && { taskResults: taskResults.map(bare) }),
-    ...(triggers !== undefined && { triggers: triggers.map(bare) }),
+    ...(taskResults !== undefined && { taskResults: taskResults.map(withoutText) }),
+    ...(triggers !== undefined && { triggers: triggers.map(withoutText) }),
     ...(resources.length > 0 && { resourcesLeftOut: resourcesLeftOut + resources.length }),
   };
 }

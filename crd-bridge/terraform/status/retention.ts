@@ -2,28 +2,28 @@
  * Deletes finished runs beyond their workspace's `historyLimit`, oldest first. Runs of a deleted workspace are kept.
  */
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
-import { deleteJudged } from '../../core/delete-judged.js';
+import { deleteIfUnchanged } from '../../core/delete-judged.js';
 import { keyOf } from '../../core/object-ref.js';
-import { pause, spread } from '../../core/pause.js';
+import { sleepUnlessAborted, addJitter } from '../../core/pause.js';
 import type { Sweep } from '../../core/row.js';
 import type { CachedRun, IacDeps } from '../types.js';
-import { originOf } from '../activities/create-run.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
+import { readRunOrigin } from '../activities/create-run.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 
 const HISTORY_LIMIT = 50;
 /** Limits deletions to ten per second. */
 const PACE_MS = 100;
 
 /** Selects the runs of one workspace to delete. Pure. */
-export function beyond(runs: readonly CachedRun[], limit: number): CachedRun[] {
+export function selectRunsBeyondLimit(runs: readonly CachedRun[], limit: number): CachedRun[] {
   const ended = runs.filter(
     ({ status, metadata }) =>
-      isEnd(status?.phase) &&
+      isTerminalRunPhase(status?.phase) &&
       metadata.deletionTimestamp === undefined &&
       // Its effects are unknown, so a user must review it first.
       status.phase !== 'apply_unknown' &&
       // It is deleted with the execution that created it, whose undo needs it (T14.3).
-      originOf({ metadata })?.kind !== 'action',
+      readRunOrigin({ metadata })?.kind !== 'action',
   );
   const timeOf = ({ status, metadata }: CachedRun): string =>
     status?.completionTime ?? metadata.creationTimestamp ?? '';
@@ -43,16 +43,16 @@ export function createRunRetention(
       const workspace = caches.workspaces.get(namespace, name);
       if (workspace === undefined) continue;
       const limit = workspace.spec.historyLimit ?? HISTORY_LIMIT;
-      for (const run of beyond(runIndex.of(namespace, name), limit)) {
+      for (const run of selectRunsBeyondLimit(runIndex.of(namespace, name), limit)) {
         if (signal.aborted || !mayAct()) return;
-        const isGone = await deleteJudged(
+        const isGone = await deleteIfUnchanged(
           kube,
           { apiVersion: TERRAFORM_API, kind: 'TerraformRun' },
           run.metadata,
         );
         if (isGone)
           log.info({ run: keyOf(run), workspace: key }, 'deleted a finished run beyond historyLimit');
-        await pause(PACE_MS, signal);
+        await sleepUnlessAborted(PACE_MS, signal);
       }
     }
   }
@@ -63,7 +63,7 @@ export function createRunRetention(
         await sweep(signal).catch((error: unknown) => {
           log.warn({ err: error }, 'could not delete finished runs; retrying');
         });
-        await pause(spread(intervalMs), signal);
+        await sleepUnlessAborted(addJitter(intervalMs), signal);
       }
     },
   };

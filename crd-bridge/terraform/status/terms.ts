@@ -3,9 +3,9 @@ import type { TerraformRunSpec, TerraformRunStatus } from '../../../api/terrafor
 import type { RunType } from '../../../workflows/terraform/contract.js';
 
 /** Returns a run's type, treating `plan` as `plan_only` (T1.3). */
-export const typeOf = ({ type = 'plan_and_apply' }: Pick<TerraformRunSpec, 'type'>): RunType =>
+export const normalizeRunType = ({ type = 'plan_and_apply' }: Pick<TerraformRunSpec, 'type'>): RunType =>
   type === 'plan' ? 'plan_only' : type;
 
 /** Whether a run is waiting for its turn, according to its status. */
-export const isWaiting = (status: TerraformRunStatus | undefined): boolean =>
+export const isWaitingForTurn = (status: TerraformRunStatus | undefined): boolean =>
   status?.phase === undefined || status.phase === 'pending';

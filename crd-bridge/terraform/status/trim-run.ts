@@ -1,5 +1,5 @@
 import type { CachedRun } from '../types.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 
 /**
  * Trims a run for the cache. A finished run is reduced to a stub, so that run history uses little memory. Read the live
@@ -7,7 +7,7 @@ import { isEnd } from '../../../api/terraform/run-ends.js';
  */
 export function trimRun(run: CachedRun): CachedRun {
   const { managedFields: _, ...metadata } = run.metadata;
-  if (!isEnd(run.status?.phase)) return { ...run, metadata };
+  if (!isTerminalRunPhase(run.status?.phase)) return { ...run, metadata };
   const { workspaceRef, type, isDestroy, reconcile, targets } = run.spec;
   const { phase, stage, reason, temporal, startTime, completionTime, changesAdd } = run.status ?? {};
   const { annotations = {}, ...kept } = metadata;

@@ -4,26 +4,26 @@ import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import type { ObjectRef } from '../../../workflows/core/contract.js';
 import { runWorkflowId } from '../../../workflows/terraform/contract.js';
 import type { CachedRun, IacDeps } from '../types.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
-import { createFirstRuns } from '../../../runtime/first-runs.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
+import { createFirstRunIdResolver } from '../../../runtime/first-runs.js';
 
-export interface RunVouching {
+export interface TfRunCallerVerifier {
   /**
    * @returns the current run, or undefined if it was deleted
-   * @throws ApplicationFailure `NotSealed` for any other caller, or a retryable one while the run's start is not
+   * @throws ApplicationFailure `PlacementSealRejection` for any other caller, or a retryable one while the run's start is not
    *   recorded yet
    */
-  vouch(object: ObjectRef): Promise<CachedRun | undefined>;
+  verify(object: ObjectRef): Promise<CachedRun | undefined>;
 }
 
 /** @param deps.caller returns the calling workflow as reported by Temporal, or undefined if there is none */
-export function createRunVouching(
+export function createTfRunCallerVerifier(
   deps: Pick<IacDeps, 'caches' | 'cluster' | 'kube' | 'workflows'> & {
     caller: () => { workflowId: string; runId: string } | undefined;
   },
-): RunVouching {
+): TfRunCallerVerifier {
   const { caches, cluster, kube, workflows } = deps;
-  const firstRunOf = createFirstRuns(workflows);
+  const firstRunOf = createFirstRunIdResolver(workflows);
 
   async function find({ namespace, name, uid }: ObjectRef): Promise<CachedRun | undefined> {
     const cached = caches.runs.get(namespace, name);
@@ -35,25 +35,25 @@ export function createRunVouching(
   }
 
   return {
-    async vouch(object) {
+    async verify(object) {
       const refuse = (why: string): never => {
         throw ApplicationFailure.nonRetryable(`run ${object.namespace}/${object.name}: ${why}`, 'NotSealed');
       };
-      const asking = deps.caller();
-      if (asking?.workflowId !== runWorkflowId(cluster, object))
-        return refuse(`the caller "${asking?.workflowId ?? ''}" is not this run's workflow`);
+      const caller = deps.caller();
+      if (caller?.workflowId !== runWorkflowId(cluster, object))
+        return refuse(`the caller "${caller?.workflowId ?? ''}" is not this run's workflow`);
       const run = await find(object);
       if (run === undefined) return undefined;
       const recorded = run.status?.temporal;
       if (recorded === undefined) {
-        if (isEnd(run.status?.phase)) return refuse('it ended without starting a workflow');
+        if (isTerminalRunPhase(run.status?.phase)) return refuse('it ended without starting a workflow');
         throw ApplicationFailure.retryable(
           `the start of run ${object.namespace}/${object.name} is not recorded yet`,
           'NotRecorded',
         );
       }
-      if ((await firstRunOf(asking)) !== recorded.runId)
-        return refuse(`${asking.runId} does not descend from the workflow run that the bridge started`);
+      if ((await firstRunOf(caller)) !== recorded.runId)
+        return refuse(`${caller.runId} does not descend from the workflow run that the bridge started`);
       return run;
     },
   };

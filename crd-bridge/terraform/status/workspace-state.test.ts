@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { CachedRun } from '../types.js';
-import { workspaceState } from './workspace-state.js';
+import { deriveWorkspaceState } from './workspace-state.js';
 
 const run = (status: object, spec: object = {}): CachedRun =>
   ({ metadata: { name: 'r', creationTimestamp: '2026-01-01T00:00:00Z' }, spec, status }) as CachedRun;
@@ -17,7 +17,7 @@ it.each([
   [[{ phase: 'cancelled' }], 'failed'],
   [[{ phase: 'apply_unknown' }], 'failed'],
 ])('the state of a workspace with runs %j is %s [T3.6]', (statuses, expected) => {
-  expect(workspaceState(statuses.map((status) => run(status)))).toBe(expected);
+  expect(deriveWorkspaceState(statuses.map((status) => run(status)))).toBe(expected);
 });
 
 it('the workspace state follows the most recently started run, ignoring drift checks [T3.6]', () => {
@@ -27,9 +27,9 @@ it('the workspace state follows the most recently started run, ignoring drift ch
     run({ phase: 'running', startTime: '2026-01-01T00:00:03Z' }, { type: 'drift_check' }),
     run({ phase: 'pending' }),
   ];
-  expect(workspaceState(runs)).toBe('planning');
+  expect(deriveWorkspaceState(runs)).toBe('planning');
 });
 
 it('the workspace state is needs_reconcile while the slot is held for recovery [T3.6]', () => {
-  expect(workspaceState([run({ phase: 'applied' })], { kind: 'recovery' })).toBe('needs_reconcile');
+  expect(deriveWorkspaceState([run({ phase: 'applied' })], { kind: 'recovery' })).toBe('needs_reconcile');
 });

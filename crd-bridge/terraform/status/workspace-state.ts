@@ -1,7 +1,7 @@
 import type { RunPhase } from '../../../api/terraform/schema/run.js';
 import type { WORKSPACE_STATES } from '../../../api/terraform/schema/workspace.js';
 import type { CachedRun } from '../types.js';
-import { typeOf } from './terms.js';
+import { normalizeRunType } from './terms.js';
 
 export type WorkspaceState = (typeof WORKSPACE_STATES)[number];
 
@@ -20,17 +20,18 @@ const APPLYING: ReadonlySet<string> = new Set([
  *
  * @param held the slot holder according to the store
  */
-export function workspaceState(
+export function deriveWorkspaceState(
   runs: readonly Pick<CachedRun, 'metadata' | 'spec' | 'status'>[],
   held?: { kind: string },
 ): WorkspaceState {
   if (held?.kind === 'recovery') return 'needs_reconcile';
-  const begun = runs.filter(
-    ({ spec, status }) => typeOf(spec) !== 'drift_check' && (status?.phase ?? 'pending') !== 'pending',
+  const started = runs.filter(
+    ({ spec, status }) =>
+      normalizeRunType(spec) !== 'drift_check' && (status?.phase ?? 'pending') !== 'pending',
   );
-  const startOf = ({ status, metadata }: (typeof begun)[number]): string =>
+  const startOf = ({ status, metadata }: (typeof started)[number]): string =>
     status?.startTime ?? metadata.creationTimestamp ?? '';
-  const newest = begun.toSorted((a, b) => startOf(a).localeCompare(startOf(b))).at(-1);
+  const newest = started.toSorted((a, b) => startOf(a).localeCompare(startOf(b))).at(-1);
   return newest === undefined ? 'created' : stateOf(newest.status?.phase, newest.status?.stage);
 }
 

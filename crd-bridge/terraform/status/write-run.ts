@@ -8,23 +8,27 @@ import { findCondition, setCondition } from '../../core/conditions.js';
 import { refOf } from '../../core/object-ref.js';
 import type { ObjectRef } from '../../core/object-ref.js';
 import type { CachedRun, IacDeps } from '../types.js';
-import { mergeRun } from './merge-run.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
-import type { EndPhase } from '../../../api/terraform/run-ends.js';
+import { mergeTfRunStatus } from './merge-run.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
+import type { TerminalRunPhase } from '../../../api/terraform/run-ends.js';
 
 type WriteDeps = Pick<IacDeps, 'caches' | 'events' | 'now' | 'writer'>;
 
 /** The final outcome of a run. */
 export interface RunEnd extends Refusal {
-  phase: EndPhase;
+  phase: TerminalRunPhase;
   /** For `apply_unknown`: the resources that may or may not exist. */
   inDoubt?: TfRunUpdate['inDoubt'];
 }
 
 /** Sets `Progressing=False` with the reason that a run is waiting. Writes only if the condition changed. */
-export async function holdRun(deps: WriteDeps, run: CachedRun, { reason, message }: Refusal): Promise<void> {
+export async function markTfRunWaiting(
+  deps: WriteDeps,
+  run: CachedRun,
+  { reason, message }: Refusal,
+): Promise<void> {
   await deps.writer.status(deps.caches.runs, refOf(run), ({ status, metadata }) => {
-    if (isEnd(status?.phase)) return undefined;
+    if (isTerminalRunPhase(status?.phase)) return undefined;
     const known = findCondition(status?.conditions, 'Progressing');
     if (known?.reason === reason && known.message === message) return undefined;
     const condition = {
@@ -46,7 +50,7 @@ export async function holdRun(deps: WriteDeps, run: CachedRun, { reason, message
  * @param options.unstarted end the run only if no start is recorded
  * @returns the stored run, or undefined if it was deleted
  */
-export async function endRun(
+export async function writeTfRunEnd(
   deps: WriteDeps,
   ref: ObjectRef,
   { phase, reason, message, inDoubt }: RunEnd,
@@ -57,12 +61,12 @@ export async function endRun(
     deps.caches.runs,
     ref,
     ({ status, metadata }) => {
-      if (isEnd(status?.phase) || (options.unstarted === true && status?.temporal !== undefined))
+      if (isTerminalRunPhase(status?.phase) || (options.unstarted === true && status?.temporal !== undefined))
         return undefined;
       const { generation } = metadata;
       const progress = { phase, stage: status?.stage ?? 'pending', reason, message, completionTime: now };
       const update = { progress, ...(inDoubt !== undefined && { inDoubt }) };
-      return mergeRun(status, update, { now, ...(generation !== undefined && { generation }) });
+      return mergeTfRunStatus(status, update, { now, ...(generation !== undefined && { generation }) });
     },
     { confirm: true },
   );

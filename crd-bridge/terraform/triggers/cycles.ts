@@ -5,7 +5,7 @@ import type { RunTrigger } from '../../../api/terraform/schema/run-trigger.js';
 export type TriggerEdge = Pick<RunTrigger, 'metadata' | 'spec'>;
 
 /** The maximum length of a chain of triggered runs. */
-export const MAX_DEPTH = 10;
+export const MAX_TRIGGER_DEPTH = 10;
 
 const sourceOf = ({ metadata, spec }: TriggerEdge): string =>
   `${spec.source.namespace ?? metadata.namespace ?? ''}/${spec.source.name}`;
@@ -26,20 +26,20 @@ function byAge(one: TriggerEdge, other: TriggerEdge): number {
  * Returns, by trigger uid, the cycle that a trigger would form with older, acyclic triggers. A cycle lists the
  * workspaces in run order and repeats the first one at the end. Disabled triggers count, because they can be enabled.
  */
-export function circlesOf(triggers: readonly TriggerEdge[]): Map<string, string[]> {
+export function findTriggerCycles(triggers: readonly TriggerEdge[]): Map<string, string[]> {
   const next = new Map<string, string[]>();
-  const circles = new Map<string, string[]>();
+  const cycles = new Map<string, string[]>();
   for (const trigger of triggers.toSorted(byAge)) {
     const [source, target] = [sourceOf(trigger), targetOf(trigger)];
-    const path = source === target ? [source] : pathOf(next, target, source);
+    const path = source === target ? [source] : findPath(next, target, source);
     if (path === undefined) next.set(source, [...(next.get(source) ?? []), target]);
-    else circles.set(trigger.metadata.uid ?? '', source === target ? [source, source] : [source, ...path]);
+    else cycles.set(trigger.metadata.uid ?? '', source === target ? [source, source] : [source, ...path]);
   }
-  return circles;
+  return cycles;
 }
 
 /** Finds a path of triggers from one workspace to another. */
-function pathOf(next: ReadonlyMap<string, string[]>, from: string, to: string): string[] | undefined {
+function findPath(next: ReadonlyMap<string, string[]>, from: string, to: string): string[] | undefined {
   const cameFrom = new Map<string, string | undefined>([[from, undefined]]);
   const queue = [from];
   for (let at = queue.shift(); at !== undefined; at = queue.shift()) {
@@ -59,5 +59,5 @@ function pathOf(next: ReadonlyMap<string, string[]>, from: string, to: string): 
 }
 
 /** Explains that a trigger is not used because of a cycle. */
-export const circleMessage = (circle: readonly string[]): string =>
-  `it would create a trigger cycle: ${circle.join(' -> ')}; runs would trigger each other forever`;
+export const formatCycleMessage = (cycle: readonly string[]): string =>
+  `it would create a trigger cycle: ${cycle.join(' -> ')}; runs would trigger each other forever`;

@@ -1,5 +1,5 @@
 /** Enqueues a key to be reconciled, immediately or after a delay. */
-export type Agenda = (key: string, afterMs?: number) => void;
+export type SimulatorQueue = (key: string, afterMs?: number) => void;
 
 const MAX_RUNNING = 16;
 const RETRY_MS = 500;
@@ -10,10 +10,10 @@ const RETRY_MS = 500;
  *
  * @param clock.after sets a timer and returns a function that cancels it
  */
-export function createAgenda(
+export function createSimulatorQueue(
   work: (key: string) => Promise<void>,
   clock: { now(): number; after(ms: number, then: () => void): () => void },
-): Agenda {
+): SimulatorQueue {
   const waiting = new Set<string>();
   const running = new Set<string>();
   const timers = new Map<string, { at: number; cancel: () => void }>();

@@ -1,14 +1,14 @@
 import { runHubControllers } from './hub-controllers.js';
-import { checkWayToHub, installKlusterlet, runKlusterlet, type Klusterlet } from './klusterlet.js';
-import { delayOf } from './knobs.js';
+import { findReachableHubs, installKlusterlet, runKlusterlet, type Klusterlet } from './klusterlet.js';
+import { parseDelay } from './knobs.js';
 import {
-  accepts,
+  acceptsKlusterlet,
   HUB_TYPES,
   isImportDisabled,
   MANAGED_ACCOUNT,
   type SimulatedHub,
-  type Thing,
-  type World,
+  type SimulatedObject,
+  type SimulatorWorld,
 } from './world.js';
 
 /** The namespace in which the add-on creates ServiceAccounts on a hub. */
@@ -30,13 +30,13 @@ export interface Fleet {
 }
 
 /** Creates a fleet. An accepted ManagedCluster without a klusterlet gets one, as with automatic import. */
-export function createFleet(world: World): Fleet {
+export function createFleet(world: SimulatorWorld): Fleet {
   const klusterlets = new Map<string, Klusterlet>();
 
   async function runCluster(name: string): Promise<void> {
     const importer = world.hubs.find((hub) => {
       const cluster = hub.cached('cluster', name);
-      return cluster !== undefined && accepts(cluster) && !isImportDisabled(cluster);
+      return cluster !== undefined && acceptsKlusterlet(cluster) && !isImportDisabled(cluster);
     });
     const klusterlet = klusterlets.get(name) ?? (importer && installKlusterlet(name, importer));
     if (klusterlet === undefined) return;
@@ -63,7 +63,11 @@ export function createFleet(world: World): Fleet {
       await Promise.all(controllers);
     },
     async reconcileAccount(hub, name) {
-      const managed = await world.global.get<Thing>({ ...MANAGED_ACCOUNT, namespace: hub.name, name });
+      const managed = await world.global.get<SimulatedObject>({
+        ...MANAGED_ACCOUNT,
+        namespace: hub.name,
+        name,
+      });
       if (managed !== undefined) return !(await issueToken(world, hub, managed));
       await hub.api.delete(accountKey(name));
       await world.global.delete({ ...HUB_TYPES.secret, namespace: hub.name, name });
@@ -71,7 +75,7 @@ export function createFleet(world: World): Fleet {
         const hasToken = klusterlet.bootstraps.some(
           ({ server, token }) => server === hub.url && token !== undefined,
         );
-        if (hasToken && klusterlet.isUninstalled !== true) await checkWayToHub(world, klusterlet);
+        if (hasToken && klusterlet.isUninstalled !== true) await findReachableHubs(world, klusterlet);
       }
       return false;
     },
@@ -86,11 +90,16 @@ const accountKey = (name: string): { apiVersion: string; kind: string; namespace
 });
 
 /** @returns whether the token exists */
-async function issueToken(world: World, hub: SimulatedHub, { metadata }: Thing): Promise<boolean> {
+async function issueToken(
+  world: SimulatorWorld,
+  hub: SimulatedHub,
+  { metadata }: SimulatedObject,
+): Promise<boolean> {
   const { name, uid = '', creationTimestamp = '' } = metadata;
-  if (world.now() < Date.parse(creationTimestamp) + (delayOf(world.knobs(hub.name).token) ?? 0)) return false;
+  if (world.now() < Date.parse(creationTimestamp) + (parseDelay(world.delays(hub.name).token) ?? 0))
+    return false;
   const key = { ...HUB_TYPES.secret, namespace: hub.name, name };
-  const secret = await world.global.get<Thing>(key);
+  const secret = await world.global.get<SimulatedObject>(key);
   if (secret?.metadata.ownerReferences?.[0]?.uid === uid) return true;
   if (secret !== undefined) await world.global.delete(key);
   const { apiVersion, kind, ...account } = accountKey(name);

@@ -1,17 +1,17 @@
 /** Simulates a hub's registration and import controllers for one cluster. */
 import { isDeepStrictEqual } from 'node:util';
 import {
-  accepts,
+  acceptsKlusterlet,
   ADDON_CONFIG,
   approvesAutomatically,
   HUB_TYPES,
   isImportDisabled,
-  LEASE,
-  leaseMs,
-  microTime,
-  setConditions,
+  CLUSTER_LEASE_NAME,
+  leaseDurationMs,
+  toMicroTime,
+  setSimulatedConditions,
 } from './world.js';
-import type { SimulatedHub, Things, World } from './world.js';
+import type { SimulatedHub, SimulatedObjects, SimulatorWorld } from './world.js';
 
 const ACCEPTED_ON = 'open-cluster-management.io/automatically-accepted-on';
 /** A cluster stays Available for this many lease periods after its last heartbeat. */
@@ -22,16 +22,17 @@ const GRACE_PERIODS = 5;
  *   unresponsive.
  */
 export async function runHubControllers(
-  world: World,
+  world: SimulatorWorld,
   hub: SimulatedHub,
   name: string,
   isConnected: boolean,
 ): Promise<void> {
   const cluster = hub.cached('cluster', name);
-  if (cluster === undefined || cluster.metadata.deletionTimestamp !== undefined) return sweep(hub, name);
+  if (cluster === undefined || cluster.metadata.deletionTimestamp !== undefined)
+    return cleanUpNamespace(hub, name);
   const { annotations = {} } = cluster.metadata;
   if (
-    !accepts(cluster) &&
+    !acceptsKlusterlet(cluster) &&
     !(ACCEPTED_ON in annotations) &&
     approvesAutomatically(hub.cached('manager', 'cluster-manager'))
   ) {
@@ -43,29 +44,33 @@ export async function runHubControllers(
     return;
   }
   const namespace = hub.cached('namespace', name);
-  if (namespace === undefined ? !accepts(cluster) : namespace.metadata.deletionTimestamp !== undefined)
+  if (
+    namespace === undefined ? !acceptsKlusterlet(cluster) : namespace.metadata.deletionTimestamp !== undefined
+  )
     return;
   if (namespace === undefined) await hub.api.create({ ...HUB_TYPES.namespace, metadata: { name } });
   await renderKlusterletWork(hub, cluster);
   // Rejecting a cluster does not clear this condition while the cluster has ManifestWorks.
-  if (accepts(cluster)) await setConditions(hub, cluster, { HubAcceptedManagedCluster: 'True' });
-  const lease = hub.cached('lease', LEASE, name);
+  if (acceptsKlusterlet(cluster))
+    await setSimulatedConditions(hub, cluster, { HubAcceptedManagedCluster: 'True' });
+  const lease = hub.cached('lease', CLUSTER_LEASE_NAME, name);
   if (lease === undefined) {
     // The hub creates the Lease with the current time, even though no klusterlet has renewed it.
     await hub.api.create({
       ...HUB_TYPES.lease,
-      metadata: { namespace: name, name: LEASE },
-      spec: { renewTime: microTime(world.now()) },
+      metadata: { namespace: name, name: CLUSTER_LEASE_NAME },
+      spec: { renewTime: toMicroTime(world.now()) },
     });
   } else if (!isConnected) {
-    const left = Date.parse(lease.spec.renewTime) + GRACE_PERIODS * leaseMs(cluster) - world.now();
-    if (left > 0) world.later(name, left);
-    else await setConditions(hub, cluster, { ManagedClusterConditionAvailable: 'Unknown' });
+    const remainingMs =
+      Date.parse(lease.spec.renewTime) + GRACE_PERIODS * leaseDurationMs(cluster) - world.now();
+    if (remainingMs > 0) world.requeueAfter(name, remainingMs);
+    else await setSimulatedConditions(hub, cluster, { ManagedClusterConditionAvailable: 'Unknown' });
   }
 }
 
 /** With import disabled, the ManifestWork keeps its content but becomes read-only. */
-async function renderKlusterletWork(hub: SimulatedHub, cluster: Things['cluster']): Promise<void> {
+async function renderKlusterletWork(hub: SimulatedHub, cluster: SimulatedObjects['cluster']): Promise<void> {
   const metadata = { namespace: cluster.metadata.name, name: `${cluster.metadata.name}-klusterlet` };
   const work = hub.cached('work', metadata.name, metadata.namespace);
   const manifests = bootstrapSecrets(hub, cluster);
@@ -82,7 +87,7 @@ async function renderKlusterletWork(hub: SimulatedHub, cluster: Things['cluster'
 }
 
 /** Returns undefined if a Secret named by the KlusterletConfig is missing. */
-function bootstrapSecrets(hub: SimulatedHub, cluster: Things['cluster']): object[] | undefined {
+function bootstrapSecrets(hub: SimulatedHub, cluster: SimulatedObjects['cluster']): object[] | undefined {
   const secret = (
     name: string,
     data: object | undefined,
@@ -94,23 +99,23 @@ function bootstrapSecrets(hub: SimulatedHub, cluster: Things['cluster']): object
   const own = secret('bootstrap-hub-kubeconfig', {
     kubeconfig: btoa(JSON.stringify({ clusters: [{ cluster: { server: hub.url } }] })),
   });
-  const several = hub.cached(
+  const multipleHubs = hub.cached(
     'config',
     cluster.metadata.annotations?.['agent.open-cluster-management.io/klusterlet-config'] ?? '',
   )?.spec.multipleHubsConfig;
-  if (several === undefined) return [own];
-  const named = (several.bootstrapKubeConfigs?.localSecretsConfig?.kubeConfigSecrets ?? []).map(({ name }) =>
-    secret(name, hub.cached('secret', name, 'multicluster-engine')?.data),
+  if (multipleHubs === undefined) return [own];
+  const named = (multipleHubs.bootstrapKubeConfigs?.localSecretsConfig?.kubeConfigSecrets ?? []).map(
+    ({ name }) => secret(name, hub.cached('secret', name, 'multicluster-engine')?.data),
   );
   if (named.some(({ data }) => data === undefined)) return undefined;
-  return several.genBootstrapKubeConfigStrategy === 'IncludeCurrentHub' ? [...named, own] : named;
+  return multipleHubs.genBootstrapKubeConfigStrategy === 'IncludeCurrentHub' ? [...named, own] : named;
 }
 
 /** Empties the namespace of a deleted cluster. */
-async function sweep(hub: SimulatedHub, namespace: string): Promise<void> {
+async function cleanUpNamespace(hub: SimulatedHub, namespace: string): Promise<void> {
   const work = hub.cached('work', `${namespace}-klusterlet`, namespace);
   if (work === undefined) return;
   await hub.api.delete({ ...ADDON_CONFIG, namespace, name: namespace });
-  await hub.api.delete({ ...HUB_TYPES.lease, namespace, name: LEASE });
+  await hub.api.delete({ ...HUB_TYPES.lease, namespace, name: CLUSTER_LEASE_NAME });
   await hub.api.delete({ ...HUB_TYPES.work, namespace, name: work.metadata.name });
 }

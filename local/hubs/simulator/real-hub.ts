@@ -4,8 +4,8 @@ import { createEndpointClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import { createInformer, type Informer } from '../../../kube/informer.js';
 import { parseKubeconfig } from '../../kubeconfig.js';
-import { openOwnCluster } from '../../open-cluster.js';
-import { HUB_TYPES, type SimulatedHub, type Things } from './world.js';
+import { openEmbeddedCluster } from '../../open-cluster.js';
+import { HUB_TYPES, type SimulatedHub, type SimulatedObjects } from './world.js';
 
 /**
  * Opens a simulated hub on a real API server, and returns the caches that the caller must run. Tokens are issued and
@@ -15,7 +15,7 @@ export async function openRealHub(
   name: string,
   kubeconfig: string,
 ): Promise<SimulatedHub & { caches: Informer[] }> {
-  const kube = await openOwnCluster(kubeconfig);
+  const kube = await openEmbeddedCluster(kubeconfig);
   const { server, ca } = parseKubeconfig(await readFile(kubeconfig, 'utf8'));
   const dispatcher = new Agent({ connect: { ca } });
   const caches = Object.values(HUB_TYPES).map((type) =>
@@ -23,7 +23,7 @@ export async function openRealHub(
   );
   const cacheOf = (kind: string | undefined): Informer | undefined =>
     caches.find((cache) => cache.kind === kind);
-  const learn = async <T>(write: Promise<Things['secret'] & { kind: string }>): Promise<T> => {
+  const cacheWrite = async <T>(write: Promise<SimulatedObjects['secret'] & { kind: string }>): Promise<T> => {
     const written = await write;
     cacheOf(written.kind)?.learn(written);
     return written as T;
@@ -34,11 +34,11 @@ export async function openRealHub(
     caches,
     api: {
       ...kube,
-      create: (object) => learn(kube.create(object)),
-      replace: (object, options) => learn(kube.replace(object, options)),
+      create: (object) => cacheWrite(kube.create(object)),
+      replace: (object, options) => cacheWrite(kube.replace(object, options)),
     },
-    cached<K extends keyof Things>(type: K, object: string, namespace?: string) {
-      return cacheOf(HUB_TYPES[type].kind)?.get(namespace, object) as Things[K] | undefined;
+    cached<K extends keyof SimulatedObjects>(type: K, object: string, namespace?: string) {
+      return cacheOf(HUB_TYPES[type].kind)?.get(namespace, object) as SimulatedObjects[K] | undefined;
     },
     async issueToken(account) {
       const path = `/api/v1/namespaces/${account.namespace}/serviceaccounts/${account.name}/token`;

@@ -2,12 +2,12 @@ import { setMaxListeners } from 'node:events';
 import { createServer } from 'node:http';
 import { KubeError } from '../../../kube/error.js';
 import { createInformer } from '../../../kube/informer.js';
-import { openOwnCluster } from '../../open-cluster.js';
-import { createAgenda } from './agenda.js';
+import { openEmbeddedCluster } from '../../open-cluster.js';
+import { createSimulatorQueue } from './agenda.js';
 import { createFleet } from './fleet.js';
-import { KNOB_MAP, type Knobs } from './knobs.js';
+import { DELAY_CONFIG_MAP, type DelaySettings } from './knobs.js';
 import { openRealHub } from './real-hub.js';
-import { MANAGED_ACCOUNT, type Thing } from './world.js';
+import { MANAGED_ACCOUNT, type SimulatedObject } from './world.js';
 
 export interface SimulatorConfig {
   port: number;
@@ -17,7 +17,7 @@ export interface SimulatorConfig {
 }
 
 /** The simulator's HTTP response: the ground truth, as the clusters see it. */
-export interface Oracle {
+export interface HubSimulatorState {
   /** The hub that each klusterlet is connected to, or null if there is none. */
   clusters: Record<string, string | null>;
   /** The first invariant violation of each cluster. */
@@ -38,20 +38,25 @@ const SHARED_KINDS = ['KlusterletConfig', 'ClusterManager', 'Secret'];
 
 /** Starts the simulator against real API servers. It runs until the process exits. */
 export async function startSimulator(config: SimulatorConfig, log: (line: string) => void): Promise<void> {
-  const global = await openOwnCluster(config.global);
+  const global = await openEmbeddedCluster(config.global);
   const hubs = await Promise.all(Object.entries(config.hubs).map(([name, file]) => openRealHub(name, file)));
   const accounts = createInformer({ kube: global, ...MANAGED_ACCOUNT });
-  const maps = createInformer<Thing>({ kube: global, ...KNOB_MAP, labelSelector: KNOB_MAP.name });
-  const knobs = (): Oracle['knobs'] => maps.get(KNOB_MAP.namespace, KNOB_MAP.name)?.data ?? {};
-  const violations: Oracle['violations'] = {};
+  const maps = createInformer<SimulatedObject>({
+    kube: global,
+    ...DELAY_CONFIG_MAP,
+    labelSelector: DELAY_CONFIG_MAP.name,
+  });
+  const readDelays = (): HubSimulatorState['knobs'] =>
+    maps.get(DELAY_CONFIG_MAP.namespace, DELAY_CONFIG_MAP.name)?.data ?? {};
+  const violations: HubSimulatorState['violations'] = {};
 
   // A key is either a cluster name or the `hub/name` of a ManagedServiceAccount.
-  const agenda = createAgenda(async (key) => {
+  const enqueue = createSimulatorQueue(async (key) => {
     const [first, account] = key.split('/');
     const hub = hubs.find(({ name }) => name === first);
     try {
       if (account === undefined) await fleet.reconcileCluster(key);
-      else if (hub !== undefined && (await fleet.reconcileAccount(hub, account))) agenda(key, 300);
+      else if (hub !== undefined && (await fleet.reconcileAccount(hub, account))) enqueue(key, 300);
     } catch (error) {
       if (!(error instanceof KubeError && error.code === 409)) log(`${key}: ${String(error)}`);
       throw error;
@@ -61,11 +66,11 @@ export async function startSimulator(config: SimulatorConfig, log: (line: string
     global,
     hubs,
     now: Date.now,
-    later: agenda,
-    knobs: (name) => JSON.parse(knobs()[name] ?? '{}') as Knobs,
-    violation(cluster, what) {
-      if (violations[cluster] === undefined) log(`violation: ${cluster}: ${what}`);
-      violations[cluster] ??= what;
+    requeueAfter: enqueue,
+    delays: (name) => JSON.parse(readDelays()[name] ?? '{}') as DelaySettings,
+    violation(cluster, description) {
+      if (violations[cluster] === undefined) log(`violation: ${cluster}: ${description}`);
+      violations[cluster] ??= description;
     },
   });
 
@@ -75,23 +80,23 @@ export async function startSimulator(config: SimulatorConfig, log: (line: string
   await Promise.all(
     [accounts, maps, ...hubCaches].map((cache) => Promise.race([cache.run(signal), cache.whenSynced()])),
   );
-  const lookAtAll = (): void => {
+  const enqueueAll = (): void => {
     for (const cache of hubCaches.filter(({ kind }) => kind === 'ManagedCluster'))
-      for (const { metadata } of cache.list()) agenda(metadata.name);
+      for (const { metadata } of cache.list()) enqueue(metadata.name);
   };
-  maps.onChange(lookAtAll);
-  accounts.onChange(({ object: { metadata } }) => agenda(`${metadata.namespace}/${metadata.name}`));
+  maps.onChange(enqueueAll);
+  accounts.onChange(({ object: { metadata } }) => enqueue(`${metadata.namespace}/${metadata.name}`));
   for (const cache of hubCaches)
     cache.onChange(
       SHARED_KINDS.includes(cache.kind)
-        ? lookAtAll
-        : ({ object: { metadata } }) => agenda(metadata.namespace ?? metadata.name),
+        ? enqueueAll
+        : ({ object: { metadata } }) => enqueue(metadata.namespace ?? metadata.name),
     );
 
   createServer((_, response) => {
     const clusters = Object.fromEntries(
       [...fleet.klusterlets].map(([name, { hub }]) => [name, hub?.name ?? null]),
     );
-    response.end(JSON.stringify({ clusters, violations, knobs: knobs() } satisfies Oracle));
+    response.end(JSON.stringify({ clusters, violations, knobs: readDelays() } satisfies HubSimulatorState));
   }).listen(config.port, '127.0.0.1');
 }

@@ -2,7 +2,7 @@
 // it checks.
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeMeta } from '../../../kube/object.js';
-import type { Knobs } from './knobs.js';
+import type { DelaySettings } from './knobs.js';
 
 const OCM = 'open-cluster-management.io';
 
@@ -21,7 +21,7 @@ export const HUB_TYPES = {
 export const ADDON_CONFIG = { apiVersion: `agent.${OCM}/v1`, kind: 'KlusterletAddonConfig' };
 export const MANAGED_ACCOUNT = { apiVersion: `authentication.${OCM}/v1beta1`, kind: 'ManagedServiceAccount' };
 
-export interface Thing<Spec = object> {
+export interface SimulatedObject<Spec = object> {
   metadata: KubeMeta;
   spec: Spec;
   data?: Record<string, string>;
@@ -30,80 +30,88 @@ export interface Thing<Spec = object> {
 }
 
 /** The object type of each watched kind. */
-export interface Things {
-  cluster: Thing<{ hubAcceptsClient?: boolean; leaseDurationSeconds?: number }>;
-  work: Thing<{ workload?: { manifests: { data?: Record<string, string> }[] }; manifestConfigs?: object[] }>;
-  config: Thing<{
+export interface SimulatedObjects {
+  cluster: SimulatedObject<{ hubAcceptsClient?: boolean; leaseDurationSeconds?: number }>;
+  work: SimulatedObject<{
+    workload?: { manifests: { data?: Record<string, string> }[] };
+    manifestConfigs?: object[];
+  }>;
+  config: SimulatedObject<{
     multipleHubsConfig?: {
       genBootstrapKubeConfigStrategy?: string;
       bootstrapKubeConfigs?: { localSecretsConfig?: { kubeConfigSecrets?: { name: string }[] } };
     };
   }>;
-  manager: Thing<{
+  manager: SimulatedObject<{
     registrationConfiguration?: {
       featureGates?: { feature: string; mode: string }[];
       autoApproveUsers?: string[];
     };
   }>;
-  secret: Thing;
-  lease: Thing<{ renewTime: string }>;
-  namespace: Thing;
+  secret: SimulatedObject;
+  lease: SimulatedObject<{ renewTime: string }>;
+  namespace: SimulatedObject;
 }
 
-export type Api = Pick<KubeClient, 'get' | 'create' | 'replace' | 'delete'>;
+export type SimulatorApi = Pick<KubeClient, 'get' | 'create' | 'replace' | 'delete'>;
 
 export interface SimulatedHub {
   name: string;
   url: string;
-  api: Api;
+  api: SimulatorApi;
   /** Reads from a cache, as controllers do, so the result may be stale. */
-  cached<K extends keyof Things>(type: K, name: string, namespace?: string): Things[K] | undefined;
+  cached<K extends keyof SimulatedObjects>(
+    type: K,
+    name: string,
+    namespace?: string,
+  ): SimulatedObjects[K] | undefined;
   issueToken(account: { namespace: string; name: string }): Promise<{ token: string; ca: string }>;
   /** Returns the token's user if the hub accepts the token and lets it register this cluster. */
   authenticate(token: string, cluster: string): Promise<string | undefined>;
 }
 
 /** The complete simulated environment. */
-export interface World {
-  global: Api;
+export interface SimulatorWorld {
+  global: SimulatorApi;
   hubs: readonly SimulatedHub[];
   /** Returns the delay settings of a cluster or hub. */
-  knobs(name: string): Knobs;
+  delays(name: string): DelaySettings;
   now(): number;
-  later(cluster: string, ms: number): void;
+  requeueAfter(cluster: string, ms: number): void;
   /** Reports that an invariant was violated for a cluster. */
-  violation(cluster: string, what: string): void;
+  violation(cluster: string, description: string): void;
 }
 
 /** Name of a cluster's Lease in its namespace. */
-export const LEASE = 'managed-cluster-lease';
+export const CLUSTER_LEASE_NAME = 'managed-cluster-lease';
 
-export const accepts = (cluster: Things['cluster'] | undefined): boolean =>
+export const acceptsKlusterlet = (cluster: SimulatedObjects['cluster'] | undefined): boolean =>
   cluster?.spec.hubAcceptsClient === true && cluster.metadata.deletionTimestamp === undefined;
 
-export const isImportDisabled = ({ metadata }: Thing): boolean =>
+export const isImportDisabled = ({ metadata }: SimulatedObject): boolean =>
   `import.${OCM}/disable-auto-import` in (metadata.annotations ?? {});
 
 /** The interval between renewals of a cluster's Lease. */
-export const leaseMs = ({ spec }: Things['cluster']): number => (spec.leaseDurationSeconds ?? 60) * 1000;
+export const leaseDurationMs = ({ spec }: SimulatedObjects['cluster']): number =>
+  (spec.leaseDurationSeconds ?? 60) * 1000;
 
 /** Formats a time as a Kubernetes MicroTime, as used in Leases. */
-export const microTime = (ms: number): string => new Date(ms).toISOString().replace('Z', '000Z');
+export const toMicroTime = (ms: number): string => new Date(ms).toISOString().replace('Z', '000Z');
 
-export const approvesAutomatically = (manager: Things['manager'] | undefined): boolean =>
+export const approvesAutomatically = (manager: SimulatedObjects['manager'] | undefined): boolean =>
   manager?.spec.registrationConfiguration?.featureGates?.some(
     ({ feature, mode }) => feature === 'ManagedClusterAutoApproval' && mode === 'Enable',
   ) === true;
 
 /** Writes the conditions that differ from the desired status for their type. */
-export async function setConditions(
+export async function setSimulatedConditions(
   { api }: Pick<SimulatedHub, 'api'>,
-  thing: Thing,
-  wanted: Record<string, string>,
+  object: SimulatedObject,
+  desired: Record<string, string>,
   observedGeneration?: number,
 ): Promise<void> {
-  const known = thing.status?.conditions ?? [];
-  const changed = Object.entries(wanted).filter(
+  const known = object.status?.conditions ?? [];
+  const changed = Object.entries(desired).filter(
     ([type, status]) =>
       !known.some(
         (one) => one.type === type && one.status === status && one.observedGeneration === observedGeneration,
@@ -122,5 +130,5 @@ export async function setConditions(
       lastTransitionTime,
     })),
   ];
-  await api.replace({ ...thing, status: { ...thing.status, conditions } }, { subresource: 'status' });
+  await api.replace({ ...object, status: { ...object.status, conditions } }, { subresource: 'status' });
 }

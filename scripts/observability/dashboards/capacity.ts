@@ -1,8 +1,8 @@
 import { EVENT_LOOP_TICK_MS } from '../../../runtime/program-metrics.js';
-import { quantiles, rates, slotWaits, whole } from '../dashboard.js';
+import { quantileQueries, rateQuery, scheduleToStartQueries, maxAcrossReplicas } from '../dashboard.js';
 import type { Dashboard } from '../dashboard.js';
 
-export const CAPACITY: Dashboard = {
+export const CAPACITY_DASHBOARD: Dashboard = {
   uid: 'drover-capacity',
   title: 'Drover / Capacity',
   description: 'Load and resource usage of bridges and workers. See "Sizing" in the Drover manual.',
@@ -85,7 +85,7 @@ export const CAPACITY: Dashboard = {
           title: 'Schedule-to-start latency',
           description: 'How long tasks wait for a worker. Add workers to reduce it.',
           unit: 's',
-          queries: slotWaits(),
+          queries: scheduleToStartQueries(),
         },
         {
           title: 'Active pollers',
@@ -103,7 +103,7 @@ export const CAPACITY: Dashboard = {
           description: 'Activity tasks received, and polls that returned no task.',
           unit: 'cps',
           queries: [
-            rates('temporal_activity_task_received_total', ['task_queue']),
+            rateQuery('temporal_activity_task_received_total', ['task_queue']),
             {
               expr: 'sum by (task_queue) (rate(temporal_activity_poll_no_task_total[$__rate_interval]))',
               legend: '{{task_queue}}: no task',
@@ -121,14 +121,14 @@ export const CAPACITY: Dashboard = {
           title: 'Temporal request latency',
           description: 'p99 latency of requests to Temporal.',
           unit: 's',
-          queries: quantiles('temporal_request_latency_seconds', { of: [0.99] }),
+          queries: quantileQueries('temporal_request_latency_seconds', { of: [0.99] }),
         },
         {
           title: 'Failed Temporal requests',
           none: 'No failures',
           description: 'By operation and status code. Most requests are retried.',
           unit: 'reqps',
-          queries: [rates('temporal_request_failure_total', ['operation', 'status_code'])],
+          queries: [rateQuery('temporal_request_failure_total', ['operation', 'status_code'])],
         },
         {
           title: 'Workflow task failures',
@@ -137,7 +137,7 @@ export const CAPACITY: Dashboard = {
             'Any failure indicates a bug, or code that cannot replay a run. See "Upgrading" in the Drover manual.',
           unit: 'cps',
           queries: [
-            rates('temporal_workflow_task_execution_failed_total', ['workflow_type', 'failure_reason']),
+            rateQuery('temporal_workflow_task_execution_failed_total', ['workflow_type', 'failure_reason']),
           ],
         },
       ],
@@ -155,14 +155,14 @@ export const CAPACITY: Dashboard = {
           title: 'Reconcile duration',
           description: 'p99 duration of one reconcile.',
           unit: 's',
-          queries: quantiles('drover_bridge_reconcile_seconds', { by: ['kind'], of: [0.99] }),
+          queries: quantileQueries('drover_bridge_reconcile_seconds', { by: ['kind'], of: [0.99] }),
         },
         {
           title: 'Reconcile errors',
           none: 'No failures',
           description: "By kind. Each is retried, and the object's status reports the cause.",
           unit: 'cps',
-          queries: [rates('drover_bridge_reconcile_errors_total', ['kind'])],
+          queries: [rateQuery('drover_bridge_reconcile_errors_total', ['kind'])],
         },
         {
           title: 'Locks',
@@ -177,7 +177,7 @@ export const CAPACITY: Dashboard = {
           title: 'Cached objects',
           description: 'By kind. A finished execution uses about 1.3 KB.',
           unit: 'short',
-          queries: [whole('drover_bridge_cache_objects', ['kind'])],
+          queries: [maxAcrossReplicas('drover_bridge_cache_objects', ['kind'])],
         },
         {
           title: 'Cache age',
@@ -214,7 +214,7 @@ export const CAPACITY: Dashboard = {
           title: 'Plans',
           description: 'All plans by phase.',
           unit: 'short',
-          queries: [whole('drover_bridge_plans', ['phase'])],
+          queries: [maxAcrossReplicas('drover_bridge_plans', ['phase'])],
         },
         {
           title: 'Retention of finished executions',
@@ -232,7 +232,7 @@ export const CAPACITY: Dashboard = {
           title: 'Kubernetes API writes',
           description: 'By kind and result. Conflicts are normal with several replicas.',
           unit: 'reqps',
-          queries: [rates('drover_bridge_api_writes_total', ['kind', 'verb', 'result'])],
+          queries: [rateQuery('drover_bridge_api_writes_total', ['kind', 'verb', 'result'])],
         },
       ],
     },
@@ -244,7 +244,7 @@ export const CAPACITY: Dashboard = {
           none: 'No requests',
           description: 'Requests from runners, workers and engines, by operation and status code.',
           unit: 'reqps',
-          queries: [rates('drover_server_requests_total', ['operation', 'code'])],
+          queries: [rateQuery('drover_server_requests_total', ['operation', 'code'])],
         },
         {
           title: 'Request duration',
@@ -252,7 +252,7 @@ export const CAPACITY: Dashboard = {
           description:
             'p99 time to the end of the response. Long polls for an operation take up to a minute.',
           unit: 's',
-          queries: quantiles('drover_server_request_seconds', { by: ['operation'], of: [0.99] }),
+          queries: quantileQueries('drover_server_request_seconds', { by: ['operation'], of: [0.99] }),
         },
         {
           title: 'State store',

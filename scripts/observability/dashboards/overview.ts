@@ -1,7 +1,7 @@
-import { quantiles, rates, whole } from '../dashboard.js';
+import { quantileQueries, rateQuery, maxAcrossReplicas } from '../dashboard.js';
 import type { Dashboard } from '../dashboard.js';
 
-export const OVERVIEW: Dashboard = {
+export const OVERVIEW_DASHBOARD: Dashboard = {
   uid: 'drover-overview',
   title: 'Drover / Overview',
   description: 'The health of Drover, and the runs that are active or waiting.',
@@ -80,7 +80,7 @@ export const OVERVIEW: Dashboard = {
           description: 'Unfinished executions by phase.',
           unit: 'short',
           stacked: true,
-          queries: [whole('drover_bridge_runs', ['phase'])],
+          queries: [maxAcrossReplicas('drover_bridge_runs', ['phase'])],
         },
         {
           title: 'Started and finished',
@@ -88,7 +88,7 @@ export const OVERVIEW: Dashboard = {
           unit: 'cps',
           queries: [
             { expr: 'sum(rate(drover_bridge_runs_started_total[$__rate_interval]))', legend: 'started' },
-            rates('drover_bridge_runs_ended_total', ['operation', 'outcome']),
+            rateQuery('drover_bridge_runs_ended_total', ['operation', 'outcome']),
           ],
         },
         {
@@ -97,20 +97,20 @@ export const OVERVIEW: Dashboard = {
           description: 'Why executions are stalled. The runbooks explain how to handle each reason.',
           unit: 'short',
           stacked: true,
-          queries: [whole('drover_bridge_runs_stalled', ['reason'])],
+          queries: [maxAcrossReplicas('drover_bridge_runs_stalled', ['reason'])],
         },
         {
           title: 'Failed actions',
           none: 'No failures',
           description: 'By type. Each failure emits an Event on its execution.',
           unit: 'cps',
-          queries: [rates('drover_bridge_actions_ended_total', ['type'], '{phase="Failed"}')],
+          queries: [rateQuery('drover_bridge_actions_ended_total', ['type'], '{phase="Failed"}')],
         },
         {
           title: 'Status lag',
           description: 'Time from a run reporting progress until its status is updated.',
           unit: 's',
-          queries: quantiles('drover_bridge_mirror_lag_seconds', { by: ['verb'] }),
+          queries: quantileQueries('drover_bridge_mirror_lag_seconds', { by: ['verb'] }),
         },
         {
           title: 'Waiting to start',
@@ -127,13 +127,13 @@ export const OVERVIEW: Dashboard = {
           title: 'Kubernetes API requests',
           description: 'By component and status code. 429 means that the API server is throttling requests.',
           unit: 'reqps',
-          queries: [rates('drover_api_requests_total', ['program', 'code'])],
+          queries: [rateQuery('drover_api_requests_total', ['program', 'code'])],
         },
         {
           title: 'Kubernetes API latency',
           description: 'p99 latency, excluding watches.',
           unit: 's',
-          queries: quantiles('drover_api_request_seconds', {
+          queries: quantileQueries('drover_api_request_seconds', {
             by: ['program', 'verb'],
             of: [0.99],
             where: '{verb!="watch"}',
@@ -143,7 +143,7 @@ export const OVERVIEW: Dashboard = {
           title: 'Admission reviews',
           description: 'Duration of an admission review. The API server times out after five seconds.',
           unit: 's',
-          queries: quantiles('drover_bridge_admission_seconds', { by: ['kind'] }),
+          queries: quantileQueries('drover_bridge_admission_seconds', { by: ['kind'] }),
         },
         {
           title: 'Failed admission reviews',
@@ -151,14 +151,14 @@ export const OVERVIEW: Dashboard = {
           description:
             'Reviews without a response. The failure policy applies, which by default rejects the request.',
           unit: 'cps',
-          queries: [rates('drover_bridge_admission_failures_total', ['reason'])],
+          queries: [rateQuery('drover_bridge_admission_failures_total', ['reason'])],
         },
         {
           title: 'Worker polls',
           description: 'Total and failed polls to Temporal.',
           unit: 'reqps',
           queries: [
-            rates('temporal_long_request_total', ['operation']),
+            rateQuery('temporal_long_request_total', ['operation']),
             {
               expr: 'sum by (operation, status_code) (rate(temporal_long_request_failure_total[$__rate_interval]))',
               legend: '{{operation}} failed: {{status_code}}',

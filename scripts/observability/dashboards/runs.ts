@@ -1,8 +1,8 @@
-import { quantiles, rates, slotWaits, whole } from '../dashboard.js';
+import { quantileQueries, rateQuery, scheduleToStartQueries, maxAcrossReplicas } from '../dashboard.js';
 import type { Dashboard } from '../dashboard.js';
 
 /** Shows where runs spend their time. Metrics do not identify runs, so the user selects a run by time range. */
-export const RUNS: Dashboard = {
+export const RUN_DASHBOARD: Dashboard = {
   uid: 'drover-run',
   title: 'Drover / One run',
   description:
@@ -15,13 +15,13 @@ export const RUNS: Dashboard = {
           title: 'Runs',
           description: 'Time from start to completion.',
           unit: 's',
-          queries: quantiles('drover_bridge_run_seconds', { by: ['operation', 'outcome'] }),
+          queries: quantileQueries('drover_bridge_run_seconds', { by: ['operation', 'outcome'] }),
         },
         {
           title: 'Stages',
           description: 'Time from start to completion, excluding skipped stages.',
           unit: 's',
-          queries: quantiles('drover_bridge_stage_seconds', {
+          queries: quantileQueries('drover_bridge_stage_seconds', {
             by: ['operation', 'phase'],
             where: '{phase!="Skipped"}',
           }),
@@ -30,7 +30,7 @@ export const RUNS: Dashboard = {
           title: 'Actions',
           description: 'Time from start to completion by type, including retries and waits.',
           unit: 's',
-          queries: quantiles('drover_bridge_action_seconds', { by: ['type'] }),
+          queries: quantileQueries('drover_bridge_action_seconds', { by: ['type'] }),
         },
       ],
     },
@@ -43,25 +43,25 @@ export const RUNS: Dashboard = {
             'By type. Wait actions wait for an object, Approval actions for a user, and Plan actions for another run.',
           unit: 'short',
           stacked: true,
-          queries: [whole('drover_bridge_actions_running', ['type'])],
+          queries: [maxAcrossReplicas('drover_bridge_actions_running', ['type'])],
         },
         {
           title: 'Finished actions',
           description: 'By type and phase.',
           unit: 'cps',
-          queries: [rates('drover_bridge_actions_ended_total', ['type', 'phase'])],
+          queries: [rateQuery('drover_bridge_actions_ended_total', ['type', 'phase'])],
         },
         {
           title: 'Finished stages',
           description: 'By operation and phase.',
           unit: 'cps',
-          queries: [rates('drover_bridge_stages_ended_total', ['operation', 'phase'])],
+          queries: [rateQuery('drover_bridge_stages_ended_total', ['operation', 'phase'])],
         },
         {
           title: 'Activity execution latency',
           description: 'Duration of one attempt by activity type, excluding queueing and retries.',
           unit: 's',
-          queries: quantiles('temporal_activity_execution_latency_seconds', {
+          queries: quantileQueries('temporal_activity_execution_latency_seconds', {
             by: ['activity_type'],
             of: [0.99],
           }),
@@ -72,7 +72,7 @@ export const RUNS: Dashboard = {
           description:
             "Attempts that failed with an error in the worker, by activity type. Failures caused by an action's target are not counted.",
           unit: 'cps',
-          queries: [rates('temporal_activity_execution_failed_total', ['activity_type'])],
+          queries: [rateQuery('temporal_activity_execution_failed_total', ['activity_type'])],
         },
         {
           title: 'Kubernetes API requests',
@@ -94,38 +94,38 @@ export const RUNS: Dashboard = {
           title: 'Waiting for a worker',
           description: 'How long activity and workflow tasks wait for a worker.',
           unit: 's',
-          queries: slotWaits(),
+          queries: scheduleToStartQueries(),
         },
         {
           title: 'Waiting for a user',
           description: 'Runs waiting for an approval or for a decision about a paused stage.',
           unit: 'short',
-          queries: [whole('drover_bridge_runs', ['phase'], '{phase=~"AwaitingApproval|Paused"}')],
+          queries: [maxAcrossReplicas('drover_bridge_runs', ['phase'], '{phase=~"AwaitingApproval|Paused"}')],
         },
         {
           title: 'Status lag',
           description: 'Time from a run reporting progress until its status is updated.',
           unit: 's',
-          queries: quantiles('drover_bridge_mirror_lag_seconds', { by: ['kind', 'verb'] }),
+          queries: quantileQueries('drover_bridge_mirror_lag_seconds', { by: ['kind', 'verb'] }),
         },
         {
           title: 'Locked plans',
           description: 'Plans locked by an active run, or by one that no longer exists.',
           unit: 'short',
-          queries: [whole('drover_bridge_plans_held', ['by'])],
+          queries: [maxAcrossReplicas('drover_bridge_plans_held', ['by'])],
         },
         {
           title: 'Progress updates',
           description: 'Updates per second that the bridge receives from runs, by kind.',
           unit: 'cps',
-          queries: [rates('drover_bridge_updates_total', ['kind'])],
+          queries: [rateQuery('drover_bridge_updates_total', ['kind'])],
         },
         {
           title: 'Stalled, by reason',
           none: 'Nothing is stalled',
           description: 'Why executions are stalled.',
           unit: 'short',
-          queries: [whole('drover_bridge_runs_stalled', ['reason'])],
+          queries: [maxAcrossReplicas('drover_bridge_runs_stalled', ['reason'])],
         },
       ],
     },

@@ -8,36 +8,36 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { table } from '../../../client/cli/core/render/table.js';
+import { renderTextTable } from '../../../client/cli/core/render/table.js';
 import { startRecorder } from '../../support/recorder.js';
 import type { Recorder } from '../../support/recorder.js';
 import { openStack } from '../../support/stack.js';
 import type { Stack } from '../../support/stack.js';
-import { tell } from '../sizes.js';
-import { checkOnce, drive, prepareLane, SHAPES } from './lanes.js';
-import type { Shape, Timed } from './lanes.js';
-import { ROLES, startReplicas } from './replicas.js';
-import type { Replicas, Role } from './replicas.js';
+import { logResult } from '../sizes.js';
+import { expectEffectsOnce, runPlanInLoop, createLoopPlan, RUN_SHAPES } from './lanes.js';
+import type { RunShape, TimedRun } from './lanes.js';
+import { REPLICA_ROLES, startReplicas } from './replicas.js';
+import type { Replicas, ReplicaRole } from './replicas.js';
 
 const seconds = (name: string, fallback: number): number => Number(process.env[name] ?? fallback) * 1000;
 /** The period without kills, which measures the usual duration of a run. */
-const CALM_MS = seconds('DROVER_BIG_CALM_SECONDS', 40);
+const BASELINE_MS = seconds('DROVER_BIG_CALM_SECONDS', 40);
 const KILLING_MS = seconds('DROVER_BIG_KILLING_SECONDS', 240);
 /** Concurrent runs of each shape. */
-const LANES = 2;
+const RUNS_PER_SHAPE = 2;
 /**
  * The maximum delay that a kill may cause, by shape: 6 s for the heartbeat timeout, 0.5 s until the retry, 1.5 s each
  * until another worker can take over the stage and the run from the dead worker's sticky queue, and a margin for a busy
  * machine. A Wait heartbeats less often.
  */
-const BOUND_MS: Record<Shape, number> = { calls: 12_000, object: 12_000, job: 12_000, wait: 35_000 };
+const MAX_DELAY_MS: Record<RunShape, number> = { calls: 12_000, object: 12_000, job: 12_000, wait: 35_000 };
 /** How long a killed process stays down, so that the other replica has to take over. */
-const AWAY_MS = { least: 6_000, most: 14_000 };
+const DOWNTIME_MS = { least: 6_000, most: 14_000 };
 /** The pause after a restart, so that a run is affected by at most one kill. */
-const REST_MS = { least: 10_000, most: 16_000 };
+const COOLDOWN_MS = { least: 10_000, most: 16_000 };
 
 interface Kill {
-  role: Role;
+  role: ReplicaRole;
   name: string;
   at: number;
 }
@@ -48,7 +48,7 @@ let recorder: Recorder;
 beforeAll(async () => {
   recorder = await startRecorder();
   const dataDir = await mkdtemp(join(tmpdir(), 'drover-availability-'));
-  replicas = await startReplicas({ dataDir, count: 2, log: tell });
+  replicas = await startReplicas({ dataDir, count: 2, log: logResult });
   stack = await openStack('availability', { at: replicas });
 });
 afterAll(async () => {
@@ -65,87 +65,90 @@ const pick = <T>(list: readonly T[]): T => list[Math.floor(Math.random() * list.
 async function killAtRandom(until: number): Promise<Kill[]> {
   const kills: Kill[] = [];
   while (Date.now() < until) {
-    const role = pick(ROLES);
+    const role = pick(REPLICA_ROLES);
     const victim = pick(replicas.of(role));
     victim.hold();
     kills.push({ role, name: victim.name, at: Date.now() });
     await victim.kill('SIGKILL');
-    await sleep(between(AWAY_MS));
+    await sleep(between(DOWNTIME_MS));
     victim.release();
     await victim.whenReady();
-    await sleep(between(REST_MS));
+    await sleep(between(COOLDOWN_MS));
   }
   return kills;
 }
 
-const took = ({ from, to }: Timed): number => to - from;
+const durationOf = ({ from, to }: TimedRun): number => to - from;
 const median = (values: readonly number[]): number =>
   [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
 const inSeconds = (ms: number): string => (ms / 1000).toFixed(1);
 
 /** How much longer than usual a run took. */
-const waited = (run: Timed, usual: ReadonlyMap<Shape, number>): number =>
-  Math.max(0, took(run) - (usual.get(run.shape) ?? 0));
+const delayOf = (run: TimedRun, usual: ReadonlyMap<RunShape, number>): number =>
+  Math.max(0, durationOf(run) - (usual.get(run.shape) ?? 0));
 
 describe('two bridges and two workers', () => {
   it('continue every run when killed at random, without long delays, lost runs or repeated effects [S5.53]', async () => {
-    const runs: Timed[] = [];
+    const runs: TimedRun[] = [];
     let isOver = false;
-    const lanes = SHAPES.flatMap((shape) =>
-      Array.from({ length: LANES }, (_, index) => ({ shape, plan: `${shape}-${index}` })),
+    const loops = RUN_SHAPES.flatMap((shape) =>
+      Array.from({ length: RUNS_PER_SHAPE }, (_, index) => ({ shape, plan: `${shape}-${index}` })),
     );
-    await Promise.all(lanes.map(({ shape, plan }) => prepareLane(stack, recorder, shape, plan)));
+    await Promise.all(loops.map(({ shape, plan }) => createLoopPlan(stack, recorder, shape, plan)));
     const driving = Promise.all(
-      lanes.map((lane) =>
-        drive(stack, { ...lane, isOver: () => isOver, onEnd: (run) => void runs.push(run) }),
+      loops.map((loop) =>
+        runPlanInLoop(stack, { ...loop, isOver: () => isOver, onEnd: (run) => void runs.push(run) }),
       ),
     );
-    await Promise.race([driving, sleep(CALM_MS)]);
-    const calm = runs.splice(0);
+    await Promise.race([driving, sleep(BASELINE_MS)]);
+    const baseline = runs.splice(0);
     const usual = new Map(
-      SHAPES.map((shape) => [shape, median(calm.filter((run) => run.shape === shape).map(took))]),
+      RUN_SHAPES.map((shape) => [
+        shape,
+        median(baseline.filter((run) => run.shape === shape).map(durationOf)),
+      ]),
     );
     const kills = await killAtRandom(Date.now() + KILLING_MS);
     isOver = true;
     await driving;
 
-    for (const line of tableOf(runs, usual, kills)) tell(line);
+    for (const line of formatDelayTable(runs, usual, kills)) logResult(line);
     expect(kills.length).toBeGreaterThanOrEqual(Math.floor(KILLING_MS / 40_000));
-    for (const run of [...calm, ...runs]) await checkOnce(stack, recorder, run);
+    for (const run of [...baseline, ...runs]) await expectEffectsOnce(stack, recorder, run);
     const late = runs
-      .filter((run) => waited(run, usual) > BOUND_MS[run.shape])
-      .map((run) => `${run.execution.metadata.name} (${run.shape}): ${inSeconds(waited(run, usual))} s`);
+      .filter((run) => delayOf(run, usual) > MAX_DELAY_MS[run.shape])
+      .map((run) => `${run.execution.metadata.name} (${run.shape}): ${inSeconds(delayOf(run, usual))} s`);
     expect(late).toEqual([]);
   });
 });
 
 /** Finds the first kill that affected a run. A Wait can also be affected by an earlier kill that is detected late. */
-const metBy = ({ shape, from, to }: Timed, kills: readonly Kill[]): Kill | undefined =>
-  kills.find(({ at }) => from - (shape === 'wait' ? BOUND_MS.wait : 0) <= at && at <= to);
+const findFirstKill = ({ shape, from, to }: TimedRun, kills: readonly Kill[]): Kill | undefined =>
+  kills.find(({ at }) => from - (shape === 'wait' ? MAX_DELAY_MS.wait : 0) <= at && at <= to);
 
 /** Formats the delays by killed role and run shape. */
-function tableOf(
-  runs: readonly Timed[],
-  usual: ReadonlyMap<Shape, number>,
+function formatDelayTable(
+  runs: readonly TimedRun[],
+  usual: ReadonlyMap<RunShape, number>,
   kills: readonly Kill[],
 ): string[] {
-  const rows = ROLES.flatMap((role) =>
-    SHAPES.map((shape) => {
-      const met = runs.filter((run) => run.shape === shape && metBy(run, kills)?.role === role);
-      const waits = met.map((run) => waited(run, usual));
+  const rows = REPLICA_ROLES.flatMap((role) =>
+    RUN_SHAPES.map((shape) => {
+      const affected = runs.filter((run) => run.shape === shape && findFirstKill(run, kills)?.role === role);
+      const waits = affected.map((run) => delayOf(run, usual));
       const of = kills.filter((kill) => kill.role === role).length;
       return [
         role,
         String(of),
         shape,
         inSeconds(usual.get(shape) ?? 0),
-        String(met.length),
+        String(affected.length),
         inSeconds(median(waits)),
         inSeconds(Math.max(0, ...waits)),
-        String(BOUND_MS[shape] / 1000),
+        String(MAX_DELAY_MS[shape] / 1000),
       ];
     }),
   );
   const header = ['KILLED', 'TIMES', 'SHAPE', 'USUAL s', 'AFFECTED', 'DELAY s', 'MAX DELAY s', 'LIMIT s'];
-  return table(header, rows);
+  return renderTextTable(header, rows);
 }

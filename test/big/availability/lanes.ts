@@ -7,12 +7,12 @@ import { http, unique } from '../../support/stack.js';
 import type { Stack } from '../../support/stack.js';
 
 /** The test releases a `wait` run as soon as it is waiting. */
-export const SHAPES = ['calls', 'object', 'job', 'wait'] as const;
-export type Shape = (typeof SHAPES)[number];
+export const RUN_SHAPES = ['calls', 'object', 'job', 'wait'] as const;
+export type RunShape = (typeof RUN_SHAPES)[number];
 
 /** A finished run. */
-export interface Timed {
-  shape: Shape;
+export interface TimedRun {
+  shape: RunShape;
   execution: DRPlanExecution;
   /** When the run was created or, for a `wait`, released. In milliseconds since the epoch. */
   from: number;
@@ -23,16 +23,16 @@ export interface Timed {
 const LOST_MS = 180_000;
 
 /** Creates the plan for one loop. */
-export async function prepareLane(
+export async function createLoopPlan(
   stack: Stack,
   recorder: Recorder,
-  shape: Shape,
+  shape: RunShape,
   plan: string,
 ): Promise<void> {
   const call = (name: string): Action => http(name, `${recorder.url}/{{ .executionName }}/${name}`);
   const named = (kind: string, apiVersion: string, more: object): string =>
     JSON.stringify({ apiVersion, kind, metadata: { name: '{{ .executionName }}' }, ...more });
-  const actions: Record<Shape, Action[]> = {
+  const actions: Record<RunShape, Action[]> = {
     calls: [call('one'), call('two'), call('three')],
     object: [
       {
@@ -76,20 +76,20 @@ export async function prepareLane(
 }
 
 /** Runs the plan repeatedly until `isOver` returns true. */
-export async function drive(
+export async function runPlanInLoop(
   stack: Stack,
   {
     shape,
     plan,
     isOver,
     onEnd,
-  }: { shape: Shape; plan: string; isOver: () => boolean; onEnd: (run: Timed) => void },
+  }: { shape: RunShape; plan: string; isOver: () => boolean; onEnd: (run: TimedRun) => void },
 ): Promise<void> {
   while (!isOver()) {
     const execution = await stack.execute(plan, { rerun: 'Allowed' }, unique(shape));
     let from = Date.now();
     if (shape === 'wait') {
-      await stack.until(execution, waits, LOST_MS);
+      await stack.until(execution, isWaiting, LOST_MS);
       from = Date.now();
       await stack.create({
         apiVersion: 'v1',
@@ -102,10 +102,10 @@ export async function drive(
   }
 }
 
-const waits = ({ status }: DRPlanExecution): boolean =>
+const isWaiting = ({ status }: DRPlanExecution): boolean =>
   status?.stageStatuses?.[0]?.workflowExecutions?.[0]?.actionStatuses?.[0]?.phase === 'Running';
 
-const CALLS: Record<Shape, string[]> = {
+const CALLS: Record<RunShape, string[]> = {
   calls: ['one', 'two', 'three'],
   object: ['one'],
   job: ['one'],
@@ -113,21 +113,21 @@ const CALLS: Record<Shape, string[]> = {
 };
 
 /** Asserts that a run succeeded and had each of its effects exactly once. */
-export async function checkOnce(
+export async function expectEffectsOnce(
   stack: Stack,
   recorder: Recorder,
-  { shape, execution }: Timed,
+  { shape, execution }: TimedRun,
 ): Promise<void> {
   const { name, uid = '' } = execution.metadata;
   expect(execution.status, name).toMatchObject({ phase: 'Succeeded' });
   for (const call of CALLS[shape]) expect(recorder.effects(`/${name}/${call}`), `${name}/${call}`).toBe(1);
-  const made = async (kind: string, apiVersion: string): Promise<KubeObject[]> =>
+  const listCreated = async (kind: string, apiVersion: string): Promise<KubeObject[]> =>
     (
       await stack.kube.list<KubeObject>(
         { apiVersion, kind },
         { namespace: stack.namespace, labelSelector: `dr.bkbcs.tencent.com/execution=${uid}` },
       )
     ).items;
-  if (shape === 'object') expect(await made('ConfigMap', 'v1'), name).toHaveLength(1);
-  if (shape === 'job') expect(await made('Job', 'batch/v1'), name).toHaveLength(1);
+  if (shape === 'object') expect(await listCreated('ConfigMap', 'v1'), name).toHaveLength(1);
+  if (shape === 'job') expect(await listCreated('Job', 'batch/v1'), name).toHaveLength(1);
 }

@@ -6,16 +6,16 @@ import { dataPaths } from '../../../local/paths.js';
 import { choosePorts } from '../../../local/ports.js';
 import type { PortName } from '../../../local/state.js';
 import { superviseProcess } from '../../faults/supervised.js';
-import type { Supervised } from '../../faults/supervised.js';
+import type { SupervisedProcess } from '../../faults/supervised.js';
 import { recordServer } from '../../support/leftovers.js';
 
-export const ROLES = ['bridge', 'worker'] as const;
-export type Role = (typeof ROLES)[number];
+export const REPLICA_ROLES = ['bridge', 'worker'] as const;
+export type ReplicaRole = (typeof REPLICA_ROLES)[number];
 
 export interface Replicas {
   kubeconfig: string;
   temporal: string;
-  of(role: Role): Supervised[];
+  of(role: ReplicaRole): SupervisedProcess[];
   close(): Promise<void>;
 }
 
@@ -36,7 +36,7 @@ export async function startReplicas(options: {
     progress: () => undefined,
   });
 
-  async function start(role: Role, index: number): Promise<Supervised> {
+  async function start(role: ReplicaRole, index: number): Promise<SupervisedProcess> {
     const name = `${role}-${index + 1}`;
     const names = [`${role}Metrics`, `${role}Health`] as const;
     const ports = await choosePorts({ names, remembered: {}, keep: () => false });
@@ -67,14 +67,14 @@ export async function startReplicas(options: {
     return supervised;
   }
 
-  const started: Record<Role, Supervised[]> = { bridge: [], worker: [] };
+  const started: Record<ReplicaRole, SupervisedProcess[]> = { bridge: [], worker: [] };
   const close = async (): Promise<void> => {
-    await Promise.all(ROLES.flatMap((role) => started[role].map((child) => child.stop())));
+    await Promise.all(REPLICA_ROLES.flatMap((role) => started[role].map((child) => child.stop())));
     await down({ dataDir, progress: () => undefined });
   };
   try {
     for (let index = 0; index < count; index += 1)
-      for (const role of ROLES) started[role].push(await start(role, index));
+      for (const role of REPLICA_ROLES) started[role].push(await start(role, index));
   } catch (error) {
     await close();
     throw error;

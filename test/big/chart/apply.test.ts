@@ -12,12 +12,12 @@ import { loadKubeConfig } from '../../../kube/config.js';
 import { createKubeClient } from '../../../kube/kubeconfig-client.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { findPrograms } from '../../../local/binaries.js';
-import { MAX_OPEN_MS, openHelm } from '../../../scripts/chart/helm.js';
+import { HELM_INSTALL_TIMEOUT_MS, openHelm } from '../../../scripts/chart/helm.js';
 import type { Helm } from '../../../scripts/chart/helm.js';
 import {
   EVERYTHING_VALUES,
   OTHERWISE_VALUES,
-  rendered,
+  renderChart,
   TEMPORAL_DEV_VALUES,
 } from '../../../scripts/chart/renders.js';
 import { servers } from '../../support/servers.js';
@@ -29,7 +29,7 @@ const DEFINITION = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourc
 const NAMESPACES = ['drover-system', 'shop', 'bank'];
 
 /** Minimal CRDs of other projects, so that the API server accepts their objects. */
-const FOREIGN = [
+const THIRD_PARTY_CRDS = [
   { group: 'cert-manager.io', kind: 'Certificate' },
   { group: 'cert-manager.io', kind: 'Issuer' },
   { group: 'monitoring.coreos.com', kind: 'PodMonitor' },
@@ -57,8 +57,8 @@ const FOREIGN = [
 let kube: KubeClient;
 let helm: Helm;
 /** Objects to delete after the tests. */
-const made: KubeObject[] = [];
-const make = async (object: KubeObject): Promise<void> => {
+const created: KubeObject[] = [];
+const createIfMissing = async (object: KubeObject): Promise<void> => {
   const isNew = await kube.create(object).then(
     () => true,
     (error: unknown) => {
@@ -66,32 +66,33 @@ const make = async (object: KubeObject): Promise<void> => {
       throw error;
     },
   );
-  if (isNew) made.push(object);
+  if (isNew) created.push(object);
 };
 
 beforeAll(async () => {
   kube = createKubeClient(loadKubeConfig({ file: servers.kubeconfig }));
   helm = await openHelm({ home: await mkdtemp(join(tmpdir(), 'apply-')), progress });
-  for (const name of NAMESPACES) await make({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
-  for (const { definition } of FOREIGN) await make(definition);
-  for (const { group, kind } of FOREIGN) {
+  for (const name of NAMESPACES)
+    await createIfMissing({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
+  for (const { definition } of THIRD_PARTY_CRDS) await createIfMissing(definition);
+  for (const { group, kind } of THIRD_PARTY_CRDS) {
     // A CRD is served shortly after it is created.
     await poll(
       () => kube.resolve(`${group}/v1`, kind).catch(() => undefined),
       (found) => found !== undefined,
     );
   }
-}, MAX_OPEN_MS);
+}, HELM_INSTALL_TIMEOUT_MS);
 afterAll(async () => {
-  for (const { apiVersion = '', kind = '', metadata } of made)
+  for (const { apiVersion = '', kind = '', metadata } of created)
     await kube.delete({ apiVersion, kind, name: metadata.name });
 });
 
 const renders: Record<string, () => Promise<string>> = {
-  'with its defaults': () => rendered(helm),
-  'with everything': () => rendered(helm, '--values', EVERYTHING_VALUES),
-  'with the Temporal development server': () => rendered(helm, '--values', TEMPORAL_DEV_VALUES),
-  'with the alternative values': () => rendered(helm, '--values', OTHERWISE_VALUES),
+  'with its defaults': () => renderChart(helm),
+  'with everything': () => renderChart(helm, '--values', EVERYTHING_VALUES),
+  'with the Temporal development server': () => renderChart(helm, '--values', TEMPORAL_DEV_VALUES),
+  'with the alternative values': () => renderChart(helm, '--values', OTHERWISE_VALUES),
   'as the kustomize base': async () => {
     const { kubectl } = await findPrograms({ names: ['kubectl'], progress });
     const { stdout } = await promisify(execFile)(kubectl.path, ['kustomize', 'deploy/kustomize'], {
@@ -106,7 +107,7 @@ it.each(Object.keys(renders))('the API server accepts the chart %s', async (name
     .map((document) => document.toJS({ maxAliasCount: -1 }) as KubeObject | null)
     .filter((object) => object !== null);
   expect(objects.length).toBeGreaterThan(20);
-  const refused: string[] = [];
+  const rejected: string[] = [];
   for (const object of objects) {
     const { apiVersion = '', kind = '', metadata } = object;
     // Use another name: the test environment's webhook has a URL, and merging a Service into it would be rejected.
@@ -119,7 +120,7 @@ it.each(Object.keys(renders))('the API server accepts the chart %s', async (name
         dryRun: true,
         fieldValidation: 'Strict',
       })
-      .catch((error: unknown) => refused.push(`${kind} ${metadata.name}: ${String(error)}`));
+      .catch((error: unknown) => rejected.push(`${kind} ${metadata.name}: ${String(error)}`));
   }
-  expect(refused).toEqual([]);
+  expect(rejected).toEqual([]);
 });

@@ -11,53 +11,54 @@ import { parseKubeconfig } from '../../../local/kubeconfig.js';
 import { EVERYTHING_VALUES } from '../../../scripts/chart/renders.js';
 import { createAccount } from '../../support/accounts.js';
 import { poll } from '../../support/stack.js';
-import { startProgram } from './programs.js';
-import { blocksOf, openSite, ringIn } from './site.js';
-import type { Site } from './site.js';
+import { startChartComponent } from './programs.js';
+import { readManualBlocks, startChartCluster, getSealKeyringData } from './site.js';
+import type { ChartCluster } from './site.js';
 
 const SYSTEM = 'drover-system';
 const POLICIES = 'drpolicies.dr.bkbcs.tencent.com';
 /** A DRPolicy field that the simulated previous release does not have. */
 const NEW_FIELD = 'clusters';
 
-let site: Site;
+let cluster: ChartCluster;
 /** The folder of the previous release. */
-let before: string;
+let previousRelease: string;
 let commands: (heading: string) => string[];
 const programs: { stop(): Promise<void> }[] = [];
 
 beforeAll(async () => {
-  site = await openSite();
-  await site.kube.patch(
+  cluster = await startChartCluster();
+  await cluster.kube.patch(
     { apiVersion: 'v1', kind: 'Namespace', name: SYSTEM },
     { metadata: { labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } } },
     { kind: 'merge' },
   );
-  commands = await blocksOf('docs/operate/install.md', 'sh');
-  before = await site.otherRelease('0.0.9', async (chart) => {
+  commands = await readManualBlocks('docs/operate/install.md', 'sh');
+  previousRelease = await cluster.otherRelease('0.0.9', async (chart) => {
     const file = join(chart, `files/crds/dr.bkbcs.tencent.com_drpolicies.yaml`);
-    const definition = parse(await readFile(file, 'utf8')) as Definition;
-    delete fieldsOf(definition)[NEW_FIELD];
-    await writeFile(file, stringify(definition));
+    const crd = parse(await readFile(file, 'utf8')) as Crd;
+    delete fieldsOf(crd)[NEW_FIELD];
+    await writeFile(file, stringify(crd));
   });
-  const [values = ''] = (await blocksOf('docs/operate/install.md', 'yaml'))('Install');
-  for (const folder of [before, site.release]) await writeFile(join(folder, 'drover-values.yaml'), values);
+  const [values = ''] = (await readManualBlocks('docs/operate/install.md', 'yaml'))('Install');
+  for (const folder of [previousRelease, cluster.release])
+    await writeFile(join(folder, 'drover-values.yaml'), values);
 });
 afterAll(async () => {
   for (const program of programs) await program.stop();
-  await site.stop();
+  await cluster.stop();
 });
 
-interface Definition {
+interface Crd {
   spec: { versions: { schema: { openAPIV3Schema: Node } }[] };
 }
 interface Node {
   properties?: Record<string, Node>;
 }
-const fieldsOf = (definition: Definition): Record<string, Node> =>
-  definition.spec.versions[0]?.schema.openAPIV3Schema.properties?.spec?.properties ?? {};
-const definitionOf = async (name: string): Promise<Definition & KubeObject> => {
-  const found = await site.kube.get<Definition & KubeObject>({
+const fieldsOf = (crd: Crd): Record<string, Node> =>
+  crd.spec.versions[0]?.schema.openAPIV3Schema.properties?.spec?.properties ?? {};
+const getCrd = async (name: string): Promise<Crd & KubeObject> => {
+  const found = await cluster.kube.get<Crd & KubeObject>({
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
     name,
@@ -65,13 +66,13 @@ const definitionOf = async (name: string): Promise<Definition & KubeObject> => {
   if (found === undefined) throw new Error(`CRD ${name} not found`);
   return found;
 };
-const ring = () => ringIn(site, SYSTEM);
+const readKeyring = () => getSealKeyringData(cluster, SYSTEM);
 const namespace = (name: string, labels = {}) =>
-  site.kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } });
-const helm = (...args: string[]) => site.helm.run(args, { cwd: site.release });
+  cluster.kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } });
+const helm = (...args: string[]) => cluster.helm.run(args, { cwd: cluster.release });
 
 it('reports missing prerequisites before it creates anything', async () => {
-  await site.kube.create({
+  await cluster.kube.create({
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { namespace: SYSTEM, name: 'temporal-ca' },
@@ -89,7 +90,7 @@ it('reports missing prerequisites before it creates anything', async () => {
     ],
   );
   expect(code).not.toBe(0);
-  for (const sentence of [
+  for (const message of [
     'temporal.apiKey.secret is "temporal-key", but namespace "drover-system" has no such Secret: create it first',
     'temporal.tls.caSecret is "temporal-ca", but that Secret has no key "ca.crt": it has authority.pem',
     'temporal.tls.clientSecret is "temporal-client", but namespace "drover-system" has no such Secret',
@@ -100,23 +101,28 @@ it('reports missing prerequisites before it creates anything', async () => {
     'monitoring.podMonitor.enabled is true, but its CRD is not installed: install the Prometheus Operator first',
     'priorityClassName is "dr-critical", but that PriorityClass does not exist: create it first',
   ]) {
-    expect(stderr).toContain(sentence);
+    expect(stderr).toContain(message);
   }
-  const made = await site.kube.list({ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole' });
-  expect(made.items.filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/part-of'])).toEqual([]);
+  const clusterRoles = await cluster.kube.list({
+    apiVersion: 'rbac.authorization.k8s.io/v1',
+    kind: 'ClusterRole',
+  });
+  expect(clusterRoles.items.filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/part-of'])).toEqual(
+    [],
+  );
 });
 
 it('installs the previous release with the commands of the manual, and it becomes ready', async () => {
   await Promise.all([namespace('shop', { [LABELS.admission]: 'disabled' }), namespace('bank')]);
-  for (const line of commands('Install').slice(0, -1)) await site.shell(line, before);
-  const deployment = await site.kube.get<KubeObject & { status: { readyReplicas: number } }>({
+  for (const line of commands('Install').slice(0, -1)) await cluster.shell(line, previousRelease);
+  const deployment = await cluster.kube.get<KubeObject & { status: { readyReplicas: number } }>({
     apiVersion: 'apps/v1',
     kind: 'Deployment',
     namespace: SYSTEM,
     name: 'drover-worker',
   });
   expect(deployment?.status.readyReplicas).toBe(2);
-  expect(fieldsOf(await definitionOf(POLICIES))).not.toHaveProperty(NEW_FIELD);
+  expect(fieldsOf(await getCrd(POLICIES))).not.toHaveProperty(NEW_FIELD);
 });
 
 it('rejects a second installation and reports where the first one is', async () => {
@@ -132,24 +138,24 @@ it('rejects a second installation and reports where the first one is', async () 
   expect(stderr).toContain(
     'Drover is already installed in namespace "drover-system" (Helm release "drover"): one installation serves all namespaces of a cluster',
   );
-  expect(await site.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: 'other' })).toBeUndefined();
+  expect(await cluster.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: 'other' })).toBeUndefined();
 });
 
 it('the bridge and worker become ready and run a plan with the environment and RBAC from the chart', async () => {
-  const { server, ca } = parseKubeconfig(await readFile(site.kubeconfig, 'utf8'));
-  const options = { kube: site.kube, namespace: SYSTEM, folder: site.release, server, ca };
-  programs.push(await startProgram('bridge', options), await startProgram('worker', options));
+  const { server, ca } = parseKubeconfig(await readFile(cluster.kubeconfig, 'utf8'));
+  const options = { kube: cluster.kube, namespace: SYSTEM, folder: cluster.release, server, ca };
+  programs.push(await startChartComponent('bridge', options), await startChartComponent('worker', options));
   // The last command of the section is the backup, which needs the keyring that the bridge has just created.
   const [backup = ''] = commands('Install').slice(-1);
   const drover = `'${process.execPath}' '${resolve('bin/drover.js')}'`;
-  await site.shell(backup.replace(/^drover/, drover), site.release);
-  expect(existsSync(join(site.release, 'drover.tar'))).toBe(true);
-  expect(Object.keys((await ring()) ?? {})).toHaveLength(1);
-  await createAccount(site.kube, { namespace: 'shop', name: 'shop-dr' }, [
+  await cluster.shell(backup.replace(/^drover/, drover), cluster.release);
+  expect(existsSync(join(cluster.release, 'drover.tar'))).toBe(true);
+  expect(Object.keys((await readKeyring()) ?? {})).toHaveLength(1);
+  await createAccount(cluster.kube, { namespace: 'shop', name: 'shop-dr' }, [
     { apiGroups: [''], resources: ['configmaps'], verbs: ['get', 'create', 'patch', 'update', 'delete'] },
   ]);
   const object = (kind: string, name: string, spec: object) =>
-    site.kube.create({
+    cluster.kube.create({
       apiVersion: API_VERSION,
       kind,
       metadata: { namespace: 'shop', name },
@@ -174,7 +180,7 @@ it('the bridge and worker become ready and run a plan with the environment and R
   await object('DRPlanExecution', 'switch-1', { planRef: 'switch', operationType: 'Execute' });
   const ended = await poll(
     () =>
-      site.kube.get<KubeObject & { status?: { phase?: string } }>({
+      cluster.kube.get<KubeObject & { status?: { phase?: string } }>({
         apiVersion: API_VERSION,
         kind: 'DRPlanExecution',
         namespace: 'shop',
@@ -186,65 +192,67 @@ it('the bridge and worker become ready and run a plan with the environment and R
 });
 
 it('an upgrade updates the CRDs and keeps the values, plans and keyring', async () => {
-  const keys = await ring();
+  const keys = await readKeyring();
   expect(Object.keys(keys ?? {})).toHaveLength(1);
-  for (const line of commands('Upgrade')) await site.shell(line, site.release);
-  expect(fieldsOf(await definitionOf(POLICIES))).toHaveProperty(NEW_FIELD);
-  expect(await ring()).toEqual(keys);
-  expect(await site.helm.output(['get', 'values', 'drover', '-n', SYSTEM])).toContain('shop-on-duty');
-  expect((await site.kube.list({ apiVersion: API_VERSION, kind: 'DRPlan' })).items).toHaveLength(1);
-  const authorities = await site.kube.get<KubeObject & { webhooks: { clientConfig: object }[] }>({
+  for (const line of commands('Upgrade')) await cluster.shell(line, cluster.release);
+  expect(fieldsOf(await getCrd(POLICIES))).toHaveProperty(NEW_FIELD);
+  expect(await readKeyring()).toEqual(keys);
+  expect(await cluster.helm.output(['get', 'values', 'drover', '-n', SYSTEM])).toContain('shop-on-duty');
+  expect((await cluster.kube.list({ apiVersion: API_VERSION, kind: 'DRPlan' })).items).toHaveLength(1);
+  const webhookConfiguration = await cluster.kube.get<KubeObject & { webhooks: { clientConfig: object }[] }>({
     apiVersion: 'admissionregistration.k8s.io/v1',
     kind: 'ValidatingWebhookConfiguration',
     name: 'drover',
   });
   // Helm must not remove the CA bundle that the bridge injected.
-  expect(authorities?.webhooks[0]?.clientConfig).toHaveProperty('caBundle');
+  expect(webhookConfiguration?.webhooks[0]?.clientConfig).toHaveProperty('caBundle');
 });
 
 it('a downgrade and a rollback keep the newer CRDs and a key that was added later', async () => {
   const [upgrade = '', rollback = ''] = commands('Roll back');
-  await expect(site.shell(upgrade.replace(' --set crds.install=false', ''), before)).rejects.toThrow(
+  await expect(
+    cluster.shell(upgrade.replace(' --set crds.install=false', ''), previousRelease),
+  ).rejects.toThrow(
     /from Drover 0\.\d+\.\d+, newer than this chart's 0\.0\.9: .* set crds\.install to false/,
   );
-  await site.kube.patch(
+  await cluster.kube.patch(
     { apiVersion: 'v1', kind: 'Secret', namespace: SYSTEM, name: SEAL_SECRET },
     { stringData: { '20200101T000000Z': Buffer.alloc(32).toString('base64') } },
     { kind: 'merge' },
   );
-  const keys = await ring();
+  const keys = await readKeyring();
   expect(Object.keys(keys ?? {})).toHaveLength(2);
-  await site.shell(upgrade, before);
-  expect(fieldsOf(await definitionOf(POLICIES))).toHaveProperty(NEW_FIELD);
-  await site.shell(rollback, site.release);
-  expect(fieldsOf(await definitionOf(POLICIES))).toHaveProperty(NEW_FIELD);
-  expect(await ring()).toEqual(keys);
+  await cluster.shell(upgrade, previousRelease);
+  expect(fieldsOf(await getCrd(POLICIES))).toHaveProperty(NEW_FIELD);
+  await cluster.shell(rollback, cluster.release);
+  expect(fieldsOf(await getCrd(POLICIES))).toHaveProperty(NEW_FIELD);
+  expect(await readKeyring()).toEqual(keys);
 });
 
 it('an uninstall finishes and leaves only what the manual lists', async () => {
-  const keys = await ring();
-  for (const line of commands('Uninstall')) await site.shell(line, site.release);
+  const keys = await readKeyring();
+  for (const line of commands('Uninstall')) await cluster.shell(line, cluster.release);
   const kinds =
     'deployments,replicasets,pods,services,serviceaccounts,roles,rolebindings,clusterroles,clusterrolebindings,' +
     'poddisruptionbudgets,networkpolicies,validatingwebhookconfigurations,mutatingwebhookconfigurations,crds';
-  const definitions = ['drplanexecutions', 'drplans', 'drpolicies', 'drworkflows'].map(
+  const crds = ['drplanexecutions', 'drplans', 'drpolicies', 'drworkflows'].map(
     (plural) => `customresourcedefinition.apiextensions.k8s.io/${plural}.dr.bkbcs.tencent.com`,
   );
   // Pods are deleted shortly after their Deployments.
   const left = await poll(
     async () => {
-      const names = await site.shell(
+      const names = await cluster.shell(
         `kubectl get ${kinds} -A -l app.kubernetes.io/name=drover -o name`,
-        site.release,
+        cluster.release,
       );
       return names.trim().split('\n').sort();
     },
-    (names) => names.length <= definitions.length,
+    (names) => names.length <= crds.length,
   );
-  expect(left).toEqual(definitions);
-  expect(await ring()).toEqual(keys);
+  expect(left).toEqual(crds);
+  expect(await readKeyring()).toEqual(keys);
   // No leftover webhook blocks writes to these kinds.
-  await site.kube
+  await cluster.kube
     .create(
       {
         apiVersion: API_VERSION,

@@ -58,7 +58,7 @@ export async function readPod(
 }
 
 /** Starts a component and waits until it is ready. */
-export async function startProgram(
+export async function startChartComponent(
   name: 'bridge' | 'worker' | 'server',
   options: {
     kube: KubeClient;

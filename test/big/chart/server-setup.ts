@@ -4,16 +4,16 @@ import { join } from 'node:path';
 import { LABELS } from '../../../api/core/group.js';
 import { CertificateAuthority } from '../../../local/certificates.js';
 import { createAccount } from '../../support/accounts.js';
-import type { Site } from './site.js';
+import type { ChartCluster } from './site.js';
 
 const SYSTEM = 'drover-system';
 export const SERVER_VALUES =
   'server.enabled=true,server.replicas=1,server.store.claim=states,planNamespaces[0].name=iac,planNamespaces[0].serviceAccounts={infra}';
 
 /** Creates the Secrets, the claim and namespace `iac` that {@link SERVER_VALUES} name. @returns the server's CA certificate */
-export async function createServerPrerequisites({ kube, release }: Site): Promise<string> {
-  const authority = await CertificateAuthority.open(join(release, 'pki'), 'ca');
-  const { cert, key } = await authority.issue({
+export async function createServerPrerequisites({ kube, release }: ChartCluster): Promise<string> {
+  const ca = await CertificateAuthority.open(join(release, 'pki'), 'ca');
+  const { cert, key } = await ca.issue({
     name: 'server',
     commonName: 'drover-server',
     usage: ['server'],
@@ -23,7 +23,7 @@ export async function createServerPrerequisites({ kube, release }: Site): Promis
     kube.create({ apiVersion: 'v1', kind, metadata: { namespace: SYSTEM, name }, ...rest });
   await create('Secret', 'drover-server-keys', { stringData: { first: randomBytes(32).toString('base64') } });
   await create('Secret', 'drover-server-tls', {
-    stringData: { 'tls.crt': cert, 'tls.key': key, 'ca.crt': authority.certificate },
+    stringData: { 'tls.crt': cert, 'tls.key': key, 'ca.crt': ca.certificate },
   });
   await create('PersistentVolumeClaim', 'states', {
     spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
@@ -37,5 +37,5 @@ export async function createServerPrerequisites({ kube, release }: Site): Promis
     { apiGroups: ['batch'], resources: ['jobs'], verbs: ['create'] },
     { apiGroups: [''], resources: ['pods'], verbs: ['list'] },
   ]);
-  return authority.certificate;
+  return ca.certificate;
 }

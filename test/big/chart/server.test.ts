@@ -8,43 +8,50 @@ import { expect, it, onTestFinished } from 'vitest';
 import { jobName } from '../../../api/terraform/operation-terms.js';
 import { parseKubeconfig } from '../../../local/kubeconfig.js';
 import { freePort } from '../../../runtime/free-port.js';
-import { startJobPlayer } from '../../terraform/support/job-player.js';
-import { workspacesOf } from '../../terraform/support/workspaces.js';
-import { startProgram } from './programs.js';
+import { startJobKubelet } from '../../terraform/support/job-player.js';
+import { createWorkspaceHelpers } from '../../terraform/support/workspaces.js';
+import { startChartComponent } from './programs.js';
 import { createServerPrerequisites, SERVER_VALUES } from './server-setup.js';
-import { openSite } from './site.js';
+import { startChartCluster } from './site.js';
 
 const SYSTEM = 'drover-system';
 
 it('applies a run in Jobs, and authenticates the bridge and worker by their pod tokens [T2.3] [T7.2]', async () => {
-  const site = await openSite({ name: 'chart-server' });
-  onTestFinished(() => site.stop());
-  const { kube, release } = site;
+  const cluster = await startChartCluster({ name: 'chart-server' });
+  onTestFinished(() => cluster.stop());
+  const { kube, release } = cluster;
   const install = ['install', 'drover', 'deploy/chart', '-n', SYSTEM, '--set', SERVER_VALUES];
-  const { stderr } = await site.helm.run(install);
+  const { stderr } = await cluster.helm.run(install);
   for (const value of ['keysSecret', 'tlsSecret', 'store.claim'])
     expect(stderr).toContain(`server.${value} is "`);
-  const authority = await createServerPrerequisites(site);
-  await site.helm.output(install);
-  await site.shell(
+  const serverCa = await createServerPrerequisites(cluster);
+  await cluster.helm.output(install);
+  await cluster.shell(
     `kubectl -n ${SYSTEM} rollout status deployment/drover-bridge deployment/drover-worker`,
     release,
   );
 
   const port = await freePort();
   const url = `https://127.0.0.1:${port}`;
-  const { server, ca } = parseKubeconfig(await readFile(site.kubeconfig, 'utf8'));
+  const { server, ca } = parseKubeconfig(await readFile(cluster.kubeconfig, 'utf8'));
   for (const name of ['server', 'bridge', 'worker'] as const) {
     const env: Record<string, string> =
       name === 'server'
         ? { DROVER_HOST: '127.0.0.1', DROVER_PORT: String(port) }
         : { DROVER_IAC_SERVER_URL: url };
-    const program = await startProgram(name, { kube, namespace: SYSTEM, folder: release, server, ca, env });
-    onTestFinished(() => program.stop());
+    const component = await startChartComponent(name, {
+      kube,
+      namespace: SYSTEM,
+      folder: release,
+      server,
+      ca,
+      env,
+    });
+    onTestFinished(() => component.stop());
   }
-  const player = await startJobPlayer(kube, 'iac');
+  const player = await startJobKubelet(kube, 'iac');
   onTestFinished(() => player.close());
-  const iac = workspacesOf({ kube, namespace: 'iac' });
+  const iac = createWorkspaceHelpers({ kube, namespace: 'iac' });
   const run = await iac.start(
     await iac.workspace('resource "terraform_data" "thing" {}', {
       serviceAccountName: 'infra',
@@ -53,11 +60,11 @@ it('applies a run in Jobs, and authenticates the bridge and worker by their pod 
     }),
   );
   const uid = (await iac.get('TerraformRun', run))?.metadata.uid ?? '';
-  await player.play(jobName(`${uid}-plan-1`));
-  const pod = await player.play(jobName(`${uid}-apply`));
+  await player.runPod(jobName(`${uid}-plan-1`));
+  const pod = await player.runPod(jobName(`${uid}-apply`));
   expect(await iac.ended(run)).toMatchObject({ phase: 'applied', changesAdd: 1 });
 
-  const dispatcher = new Agent({ connect: { ca: authority } });
+  const dispatcher = new Agent({ connect: { ca: serverCa } });
   onTestFinished(() => dispatcher.destroy());
   const finish = async (token: string): Promise<number> =>
     (

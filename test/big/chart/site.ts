@@ -19,7 +19,7 @@ import { servers } from '../../support/servers.js';
 
 const exec = promisify(execFile);
 
-export interface Site {
+export interface ChartCluster {
   kube: KubeClient;
   kubeconfig: string;
   helm: Helm;
@@ -38,10 +38,10 @@ export interface Site {
  * @param options.name the cluster's folder. Default: `chart`
  * @param options.temporal the Temporal address for its components. Default: the test environment's
  */
-export async function openSite({
+export async function startChartCluster({
   name: folderName = 'chart',
   temporal = servers.temporal,
-}: { name?: string; temporal?: string } = {}): Promise<Site> {
+}: { name?: string; temporal?: string } = {}): Promise<ChartCluster> {
   const root = join(tmpdir(), folderName);
   const dataDir = join(root, 'cluster');
   const progress = (): void => undefined;
@@ -97,8 +97,8 @@ export async function openSite({
 }
 
 /** Reads the data of an installation's seal keyring Secret. Returns undefined if the Secret does not exist. */
-export const ringIn = async (
-  { kube }: Pick<Site, 'kube'>,
+export const getSealKeyringData = async (
+  { kube }: Pick<ChartCluster, 'kube'>,
   namespace: string,
 ): Promise<Record<string, string> | undefined> =>
   (
@@ -111,7 +111,7 @@ export const ringIn = async (
   )?.data;
 
 /** Reads a page and returns a function that gives the shell commands or YAML blocks under a heading. */
-export async function blocksOf(
+export async function readManualBlocks(
   page: string,
   language: 'sh' | 'yaml',
 ): Promise<(heading: string) => string[]> {

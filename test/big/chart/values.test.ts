@@ -5,27 +5,27 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import type { KubeObject } from '../../../kube/object.js';
-import { MAX_OPEN_MS, openHelm } from '../../../scripts/chart/helm.js';
+import { HELM_INSTALL_TIMEOUT_MS, openHelm } from '../../../scripts/chart/helm.js';
 import type { Helm } from '../../../scripts/chart/helm.js';
 import {
   CHART,
   EVERYTHING_VALUES,
   OTHERWISE_VALUES,
   TEMPORAL_DEV_VALUES,
-  keptRenders,
-  rendered,
+  renderCommittedFiles,
+  renderChart,
 } from '../../../scripts/chart/renders.js';
 
-let home: string;
+let helmHome: string;
 let helm: Helm;
 beforeAll(async () => {
-  home = await mkdtemp(join(tmpdir(), 'values-'));
-  helm = await openHelm({ home, progress: () => undefined });
-}, MAX_OPEN_MS);
+  helmHome = await mkdtemp(join(tmpdir(), 'values-'));
+  helm = await openHelm({ home: helmHome, progress: () => undefined });
+}, HELM_INSTALL_TIMEOUT_MS);
 
 /** Renders the chart with values that must be rejected, and returns Helm's error output. */
-async function refusal(values: string, ...more: string[]): Promise<string> {
-  const file = join(home, 'values.yaml');
+async function renderRejected(values: string, ...more: string[]): Promise<string> {
+  const file = join(helmHome, 'values.yaml');
   await writeFile(file, values);
   const { code, stderr } = await helm.run([
     'template',
@@ -50,11 +50,12 @@ describe('the chart', () => {
   });
 
   it('matches the checked-in renders; review the diff, then run `npm run chart`', async () => {
-    for (const [path, text] of await keptRenders(helm)) expect(await readFile(path, 'utf8'), path).toBe(text);
+    for (const [path, text] of await renderCommittedFiles(helm))
+      expect(await readFile(path, 'utf8'), path).toBe(text);
   });
 
   it('requires a supported Kubernetes version', async () => {
-    expect(await refusal('{}', '--kube-version', '1.30.4')).toMatch(
+    expect(await renderRejected('{}', '--kube-version', '1.30.4')).toMatch(
       /requires kubeVersion: >=1\.31\.0-0.*1\.30\.4/,
     );
   });
@@ -62,7 +63,7 @@ describe('the chart', () => {
 
 describe('value validation', () => {
   it('reports unknown values and wrong types, and what is allowed', async () => {
-    const said = await refusal(`
+    const stderr = await renderRejected(`
 workers: { replicas: 3 }
 crds: { enabled: true }
 rbac: null
@@ -72,7 +73,7 @@ webhook: { certificates: { from: acme } }
 image: { tag: 1.0 }
 planNamespaces: [{ name: shop }]
 `);
-    for (const sentence of [
+    for (const message of [
       "at '': additional properties 'workers' not allowed",
       "at '': missing property 'rbac'",
       "at '/crds': additional properties 'enabled' not allowed",
@@ -86,12 +87,12 @@ planNamespaces: [{ name: shop }]
       "at '/image/tag': got number, want string",
       "at '/planNamespaces/0': missing property 'serviceAccounts'",
     ]) {
-      expect(said).toContain(sentence);
+      expect(stderr).toContain(message);
     }
   });
 
   it('reports all malformed values at once, with the expected format', async () => {
-    const said = await refusal(`
+    const stderr = await renderRejected(`
 image: { repository: '', tag: 'v1 beta', digest: 'sha256:abc' }
 imagePullSecrets: [{ name: Registry }]
 acceptUnsealedUntil: tomorrow
@@ -114,8 +115,8 @@ monitoring: { podMonitor: { interval: often } }
 networkPolicy: { clusterRanges: [10.0.0.1] }
 planNamespaces: [{ name: Shop, serviceAccounts: [shop_dr], operators: [{ kind: Group, name: '' }] }]
 `);
-    expect(said).toContain('Drover cannot be installed with these values:');
-    for (const sentence of [
+    expect(stderr).toContain('Drover cannot be installed with these values:');
+    for (const message of [
       '- image.repository is "": use a repository, such as registry.example.com/drover',
       '- image.tag is "v1 beta": use a tag: at most 128 letters',
       '- image.digest is "sha256:abc": use sha256: and 64 hexadecimal digits, or leave it empty',
@@ -142,12 +143,12 @@ planNamespaces: [{ name: Shop, serviceAccounts: [shop_dr], operators: [{ kind: G
       '- planNamespaces[0].serviceAccounts[0] is "shop_dr": use a Kubernetes name',
       '- planNamespaces[0].operators[0].name is "": use a name',
     ]) {
-      expect(said).toContain(sentence);
+      expect(stderr).toContain(message);
     }
   });
 
   it('reports all conflicting values at once, with the fix', async () => {
-    const said = await refusal(`
+    const stderr = await renderRejected(`
 image: { repository: 'registry.example.com:5000/drover:1.0', tag: '2.0', digest: 'sha256:${'a'.repeat(64)}' }
 temporal:
   apiKey: { secret: key }
@@ -170,8 +171,8 @@ planNamespaces:
   - { name: shop, serviceAccounts: [a] }
   - { name: shop, serviceAccounts: [b], operators: [{ kind: ServiceAccount, name: ci }] }
 `);
-    expect(said).toContain('Drover cannot be installed with these values:');
-    for (const sentence of [
+    expect(stderr).toContain('Drover cannot be installed with these values:');
+    for (const message of [
       '- image.tag is "2.0", but image.digest takes precedence: leave one of them empty',
       '- image.repository is "registry.example.com:5000/drover:1.0": remove the tag or digest',
       '- temporal.apiKey.secret is set, but TLS is disabled and the key would be sent unencrypted',
@@ -193,14 +194,14 @@ planNamespaces:
       '- planNamespaces: the operator ServiceAccount "ci" has no namespace: set its namespace field',
       '- planNamespaces is set, but rbac.create is false and nothing would be granted',
     ]) {
-      expect(said).toContain(sentence);
+      expect(stderr).toContain(message);
     }
   });
 });
 
 describe('the Temporal development server', () => {
   it('is reachable only from the bridge and the worker', async () => {
-    const objects = parseAllDocuments(await rendered(helm, '--values', TEMPORAL_DEV_VALUES)).map(
+    const objects = parseAllDocuments(await renderChart(helm, '--values', TEMPORAL_DEV_VALUES)).map(
       (document) => document.toJS({ maxAliasCount: -1 }) as (KubeObject & { spec: object }) | null,
     );
     const findSpec = (kind: string, name: string) =>
@@ -230,14 +231,14 @@ describe('the Temporal development server', () => {
   });
 
   it('is rejected with malformed values, or with values for another Temporal server', async () => {
-    const stderr = await refusal(`
+    const stderr = await renderRejected(`
 temporal:
   dev: { enabled: true, image: '', storage: { size: lots, className: Fast } }
   address: temporal-frontend.temporal:7233
   ui: temporal.example.com:443
   tls: { enabled: true }
 `);
-    for (const sentence of [
+    for (const message of [
       '- temporal.address is "temporal-frontend.temporal:7233", but temporal.dev.enabled connects Drover to the development server: leave the address empty',
       '- temporal.ui is "temporal.example.com:443", but the development server',
       '- temporal.tls.enabled is true, but the development server of temporal.dev.enabled has no TLS',
@@ -245,11 +246,11 @@ temporal:
       '- temporal.dev.storage.size is "lots": use a size with a unit',
       '- temporal.dev.storage.className is "Fast": use a Kubernetes name',
     ]) {
-      expect(stderr).toContain(sentence);
+      expect(stderr).toContain(message);
     }
   });
 
   it('may be missing from the values, as after an upgrade with --reuse-values', async () => {
-    expect(await rendered(helm, '--set', 'temporal.dev=null')).toBe(await rendered(helm));
+    expect(await renderChart(helm, '--set', 'temporal.dev=null')).toBe(await renderChart(helm));
   });
 });

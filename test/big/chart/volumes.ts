@@ -21,44 +21,44 @@ export interface PodSpec {
   volumes?: (Source & { name: string; projected?: { sources: Source[] } })[];
 }
 
-interface Place {
+interface PodContext {
   kube: KubeClient;
   namespace: string;
   pod: PodSpec;
 }
 
 /** Creates the mounts of a pod's first container below `root`. */
-export async function mountVolumes(place: Place, root: string): Promise<void> {
-  const { containers, volumes = [] } = place.pod;
+export async function mountVolumes(context: PodContext, root: string): Promise<void> {
+  const { containers, volumes = [] } = context.pod;
   for (const { name, mountPath } of containers[0]?.volumeMounts ?? []) {
     const volume = volumes.find((each) => each.name === name);
     if (volume === undefined) throw new Error(`the pod mounts volume ${name}, but does not define it`);
     await mkdir(join(root, mountPath), { recursive: true });
     for (const source of volume.projected?.sources ?? [volume])
-      for (const [path, content] of await filesOf(place, source))
+      for (const [path, content] of await readVolumeFiles(context, source))
         await writeFile(join(root, mountPath, path), content);
   }
 }
 
-async function filesOf(
-  place: Place,
+async function readVolumeFiles(
+  context: PodContext,
   { secret, serviceAccountToken: token }: Source,
 ): Promise<[string, string][]> {
-  if (token !== undefined) return [[token.path, await podToken(place, token.audience)]];
+  if (token !== undefined) return [[token.path, await requestPodToken(context, token.audience)]];
   if (secret === undefined) return [];
   const key = {
     apiVersion: 'v1',
     kind: 'Secret',
-    namespace: place.namespace,
+    namespace: context.namespace,
     name: secret.secretName ?? secret.name ?? '',
   };
-  const { data = {} } = (await place.kube.get<KubeObject & { data: Record<string, string> }>(key)) ?? {};
+  const { data = {} } = (await context.kube.get<KubeObject & { data: Record<string, string> }>(key)) ?? {};
   const items = secret.items ?? Object.keys(data).map((path) => ({ key: path, path }));
   return items.map((item) => [item.path, Buffer.from(data[item.key] ?? '', 'base64').toString()]);
 }
 
-async function podToken(
-  { kube, namespace, pod: { serviceAccountName } }: Place,
+async function requestPodToken(
+  { kube, namespace, pod: { serviceAccountName } }: PodContext,
   audience: string,
 ): Promise<string> {
   const { items } = await kube.list(

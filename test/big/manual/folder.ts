@@ -10,8 +10,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
-import type { Step, Walk } from '../../../scripts/manual/blocks.js';
-import { shellBlocks, yamlBlocks } from '../../../scripts/manual/blocks.js';
+import type { WalkthroughStep, Walkthrough } from '../../../scripts/manual/blocks.js';
+import { findShellBlocks, findYamlBlocks } from '../../../scripts/manual/blocks.js';
 
 /** The timeout of one shell block. */
 const LIMIT_MS = 8 * 60_000;
@@ -29,19 +29,19 @@ export interface Machine {
 
 export interface Folder {
   /** Runs a block and returns its output. @throws Error with the output if the block fails */
-  run(text: string, step: Step): Promise<string>;
+  run(text: string, step: WalkthroughStep): Promise<string>;
   /** Stops the processes that the blocks left running. */
   close(): Promise<void>;
 }
 
 /** Creates the working directory and the files that the page asks the reader to create. */
-export function openFolder(path: string, walk: Walk, machine: Machine): Folder {
+export function openFolder(path: string, walk: Walkthrough, machine: Machine): Folder {
   mkdirSync(path, { recursive: true });
   for (const name of readdirSync('.'))
     if (!NOT_LINKED.has(name)) symlinkSync(resolve(name), join(path, name));
   const page = readFileSync(walk.page, 'utf8');
   for (const [name, at] of Object.entries(walk.files ?? {}))
-    writeFileSync(join(path, name), yamlBlocks(page)[at] ?? '');
+    writeFileSync(join(path, name), findYamlBlocks(page)[at] ?? '');
   const programs = join(path, '.programs');
   mkdirSync(programs);
   for (const [name, text] of Object.entries(buildWrappers(machine)))
@@ -60,7 +60,7 @@ export function openFolder(path: string, walk: Walk, machine: Machine): Folder {
   const groups: number[] = [];
   const exported: string[] = [];
 
-  const sh = async (script: string, step: Step): Promise<string> => {
+  const sh = async (script: string, step: WalkthroughStep): Promise<string> => {
     const file = join(path, '.output');
     const output = openSync(file, 'w');
     const child = spawn('sh', ['-ec', [...exported, script].join('\n')], {
@@ -110,8 +110,8 @@ export function openFolder(path: string, walk: Walk, machine: Machine): Folder {
 }
 
 /** Pairs a page's runnable blocks with their steps. */
-export const stepsOf = (walk: Walk): { text: string; step: Step }[] =>
-  shellBlocks(walk.page, readFileSync(walk.page, 'utf8'))
+export const stepsOf = (walk: Walkthrough): { text: string; step: WalkthroughStep }[] =>
+  findShellBlocks(walk.page, readFileSync(walk.page, 'utf8'))
     .filter(({ reason }) => reason === undefined)
     .map(({ text }, at) => ({ text, step: walk.steps[at] ?? { begins: '' } }));
 

@@ -1,8 +1,8 @@
 /** Defines how each shell block in the manual is run. `scripts/manual/blocks.test.ts` checks that this matches the pages. */
-import type { Step, Walk } from '../../../scripts/manual/blocks.js';
+import type { WalkthroughStep, Walkthrough } from '../../../scripts/manual/blocks.js';
 
 const CHART_TEST = 'test/big/chart/installation.test.ts';
-const byChart = (begins: string): Step => ({ begins, by: CHART_TEST });
+const byChart = (begins: string): WalkthroughStep => ({ begins, by: CHART_TEST });
 
 /** A script that creates a plan with one waiting action in namespace `shop`. */
 const waiting = (action: string, name = 'waiting'): string => `kubectl apply -f - <<'END'
@@ -46,7 +46,7 @@ kubectl wait --for=condition=Established -f deploy/crds
 kubectl apply -f deploy/rbac/bridge.yaml -f deploy/rbac/worker.yaml -f deploy/rbac/users.yaml
 `;
 
-const firstHour = (page: string): Walk => ({
+const firstHour = (page: string): Walkthrough => ({
   page,
   files: { 'shop.yaml': 0, 'plan.yaml': 1 },
   steps: [
@@ -68,15 +68,18 @@ const firstHour = (page: string): Walk => ({
   ],
 });
 
-const example = (name: string, ...steps: Step[]): Walk => ({ page: `examples/${name}/README.md`, steps });
-const UP: Step = { begins: 'drover up' };
+const example = (name: string, ...steps: WalkthroughStep[]): Walkthrough => ({
+  page: `examples/${name}/README.md`,
+  steps,
+});
+const UP: WalkthroughStep = { begins: 'drover up' };
 /** The first steps of the English and Chinese READMEs. */
-const FIRST_RUN: Step[] = [
+const FIRST_RUN: WalkthroughStep[] = [
   { begins: 'drover demo', shows: [/Demo succeeded/] },
   { ...UP, shows: [/hello-1 created/, /Succeeded/] },
 ];
 
-export const WALKS: readonly Walk[] = [
+export const WALKS: readonly Walkthrough[] = [
   example(
     'migration',
     UP,

@@ -12,7 +12,7 @@ import { openChromium } from '../../support/chromium.js';
 import { startRecorder } from '../../support/recorder.js';
 import { servers } from '../../support/servers.js';
 import { http, openStack } from '../../support/stack.js';
-import { drive, prepareLane, SHAPES } from '../availability/lanes.js';
+import { runPlanInLoop, createLoopPlan, RUN_SHAPES } from '../availability/lanes.js';
 import { startPrometheus, type Prometheus } from './prometheus.js';
 
 /** The fields of a Grafana panel that the test uses. */
@@ -52,14 +52,14 @@ afterAll(async () => {
 async function load(): Promise<void> {
   const [stack, recorder] = await Promise.all([openStack('dashboards'), startRecorder()]);
   const over = AbortSignal.timeout(LOAD_MS);
-  const lane = { isOver: () => over.aborted, onEnd: () => undefined };
+  const loop = { isOver: () => over.aborted, onEnd: () => undefined };
   try {
     await stack.simplePlan('fails', [http('call', 'http://127.0.0.1:1/')]);
     await Promise.all([
-      drive(stack, { ...lane, shape: 'calls', plan: 'fails' }),
-      ...SHAPES.map(async (shape) => {
-        await prepareLane(stack, recorder, shape, shape);
-        await drive(stack, { ...lane, shape, plan: shape });
+      runPlanInLoop(stack, { ...loop, shape: 'calls', plan: 'fails' }),
+      ...RUN_SHAPES.map(async (shape) => {
+        await createLoopPlan(stack, recorder, shape, shape);
+        await runPlanInLoop(stack, { ...loop, shape, plan: shape });
       }),
     ]);
   } finally {
@@ -68,7 +68,7 @@ async function load(): Promise<void> {
 }
 
 async function withLines(panel: Panel) {
-  const answers = (panel.targets ?? []).map(async ({ expr, legendFormat }) =>
+  const results = (panel.targets ?? []).map(async ({ expr, legendFormat }) =>
     (await prometheus.range(expr.replaceAll('$__rate_interval', '15s'), end)).map(({ metric, values }) => ({
       name:
         legendFormat.replaceAll(/\{\{(\w+)\}\}/g, (_, label: string) => metric[label] ?? `<no ${label}>`) ||
@@ -79,11 +79,11 @@ async function withLines(panel: Panel) {
   );
   return {
     ...panel,
-    lines: (await Promise.all(answers)).flat().filter(({ values }) => values.some(Number.isFinite)),
+    lines: (await Promise.all(results)).flat().filter(({ values }) => values.some(Number.isFinite)),
   };
 }
 
-async function picture(name: string, url: string, height: number): Promise<void> {
+async function takeScreenshot(name: string, url: string, height: number): Promise<void> {
   const file = join(process.env.DROVER_RECORD === '1' ? resolve('docs/images') : folder, `${name}.png`);
   await openChromium().picture(url, file, { width: 1280, height });
   expect((await stat(file)).size, 'the screenshot must not be blank').toBeGreaterThan(50_000);
@@ -107,7 +107,7 @@ it.each(DASHBOARDS)('$title: each panel has distinctly named series or a no-data
   }
   await writeFile(join(folder, 'panels.js'), `const PANELS = ${JSON.stringify(panels)};`);
   const rows = Math.max(...panels.map(({ gridPos: { y, h } }) => y + h));
-  await picture(uid, pathToFileURL(join(folder, 'dashboard.html')).href, (rows + 3) * ROW_PIXELS);
+  await takeScreenshot(uid, pathToFileURL(join(folder, 'dashboard.html')).href, (rows + 3) * ROW_PIXELS);
 });
 
 it('every alert can be evaluated on the exported metrics, and none fires while the components are healthy', async () => {
@@ -117,7 +117,7 @@ it('every alert can be evaluated on the exported metrics, and none fires while t
   const rules = data.groups.flatMap((group) => group.rules);
   // Debian's build has only the classic UI.
   const page = (await fetch(`${prometheus.url}/alerts`)).ok ? 'alerts' : 'classic/alerts';
-  await picture('drover-alerts', `${prometheus.url}/${page}`, 1550);
+  await takeScreenshot('drover-alerts', `${prometheus.url}/${page}`, 1550);
   expect(rules.length).toBeGreaterThan(10);
   expect(
     rules.filter(({ health, state }) => health !== 'ok' || state !== 'inactive').map(({ name }) => name),

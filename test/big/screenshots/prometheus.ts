@@ -5,7 +5,7 @@ import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { choosePorts } from '../../../local/ports.js';
-import { ALERTS } from '../../../scripts/observability/files.js';
+import { ALERTS_FILE } from '../../../scripts/observability/files.js';
 import { poll } from '../../support/poll.js';
 
 /** One series of a query result: its labels, and pairs of time in seconds and value. */
@@ -29,13 +29,13 @@ export async function startPrometheus(folder: string, targets: Record<string, st
   const config = {
     global: { scrape_interval: '1s', evaluation_interval: '1s' },
     rule_files: ['alerts.yaml'],
-    scrape_configs: Object.entries(targets).map(([program, url]) => ({
-      job_name: `drover-${program}`,
+    scrape_configs: Object.entries(targets).map(([component, url]) => ({
+      job_name: `drover-${component}`,
       static_configs: [{ targets: [new URL(url).host] }],
     })),
   };
   // Use a relative path, because the alerts page shows it.
-  await copyFile(ALERTS, join(folder, 'alerts.yaml'));
+  await copyFile(ALERTS_FILE, join(folder, 'alerts.yaml'));
   await writeFile(join(folder, 'prometheus.yml'), stringify(config));
   const { prometheus: port } = await choosePorts({
     names: ['prometheus'],
@@ -65,8 +65,8 @@ export async function startPrometheus(folder: string, targets: Record<string, st
     url,
     async range(query, end) {
       const body = new URLSearchParams({ query, start, end: String(end), step: '1' });
-      const answer = await fetch(`${url}/api/v1/query_range`, { method: 'POST', body });
-      const { data, error } = (await answer.json()) as { data?: { result: Series[] }; error?: string };
+      const response = await fetch(`${url}/api/v1/query_range`, { method: 'POST', body });
+      const { data, error } = (await response.json()) as { data?: { result: Series[] }; error?: string };
       if (data === undefined) throw new Error(`${query}: ${error}`);
       return data.result;
     },

@@ -10,21 +10,21 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
+import { parseEpochAnnotation } from '../../../api/core/epoch-annotation.js';
 import { connectTemporal } from '../../../bench/lib/system.js';
 import { oceanbaseOperator } from '../../../local/operator.js';
 import { OBCluster } from '../../../components/task-flow/oceanbase/kinds/cluster.js';
 import { OBTenant } from '../../../components/task-flow/oceanbase/kinds/tenant.js';
 import oceanbase from '../../../components/task-flow/oceanbase/operator.js';
 import { createCluster, poolsOf, tenantSpec } from '../../../scripts/task-flow/oceanbase.js';
-import { Space } from '../../../scripts/task-flow/space.js';
-import { openStand } from '../../../scripts/task-flow/stand.js';
+import { OperatorTestNamespace } from '../../../scripts/task-flow/space.js';
+import { startOperatorTestEnvironment } from '../../../scripts/task-flow/stand.js';
 import { openChromium } from '../../support/chromium.js';
 import type { Chromium } from '../../support/chromium.js';
 import { servers } from '../../support/servers.js';
 import { openStack } from '../../support/stack.js';
 import type { Stack } from '../../support/stack.js';
-import { shown } from './terminal.js';
+import { captureTerminal } from './terminal.js';
 
 const run = promisify(execFile);
 /** Keeps a page that includes all screenshots small. */
@@ -43,7 +43,7 @@ beforeAll(async () => {
   images = process.env.DROVER_RECORD === '1' ? resolve('docs/images') : join(root, 'images');
   await mkdir(images, { recursive: true });
   stack = await openStack('shop');
-  await bringShop();
+  await createShopPlan();
 });
 afterAll(async () => {
   await stack?.close();
@@ -51,7 +51,7 @@ afterAll(async () => {
 });
 
 /** Creates a three-stage plan that runs long enough to be watched. */
-async function bringShop(): Promise<void> {
+async function createShopPlan(): Promise<void> {
   const apply = (name: string, data: Record<string, string>) => ({
     name,
     type: 'KubernetesResource' as const,
@@ -86,13 +86,17 @@ const env = () => ({
   KUBECONFIG: undefined,
 });
 /** Writes a `drover` wrapper, so that the screenshots show commands without extra flags. */
-async function bringCommand(dataDir: string, namespace: string): Promise<void> {
+async function writeCliWrapper(dataDir: string, namespace: string): Promise<void> {
   await mkdir(join(root, 'bin'), { recursive: true });
   const text = `#!/bin/sh\ncd '${root}'\nexec '${process.execPath}' '${resolve('bin/drover.js')}' "$@" --data-dir '${dataDir}' -n '${namespace}'\n`;
   await writeFile(join(root, 'bin', 'drover'), text, { mode: 0o755 });
 }
 
-async function picture(name: string, page: string, size: { width: number; height: number }): Promise<void> {
+async function takeScreenshot(
+  name: string,
+  page: string,
+  size: { width: number; height: number },
+): Promise<void> {
   const file = join(images, name);
   await chromium.picture(page, file, size, { wait: 25_000 });
   const { size: bytes } = await stat(file);
@@ -100,49 +104,55 @@ async function picture(name: string, page: string, size: { width: number; height
   expect(bytes).toBeLessThan(MAX_BYTES);
 }
 
-async function terminalPicture(
+async function takeTerminalScreenshot(
   name: string,
   command: string,
   when?: (text: string) => boolean,
 ): Promise<string> {
-  const { html, text, size } = await shown(command, { env: env(), ...(when !== undefined && { when }) });
+  const { html, text, size } = await captureTerminal(command, {
+    env: env(),
+    ...(when !== undefined && { when }),
+  });
   const page = join(root, `${name}.html`);
   await writeFile(page, html);
-  await picture(name, pathToFileURL(page).href, size);
+  await takeScreenshot(name, pathToFileURL(page).href, size);
   return text;
 }
 
 describe('screenshots', () => {
   it('show a run in a terminal: live, in a list and as a tree', async () => {
-    await bringCommand(servers.dataDir, stack.namespace);
+    await writeCliWrapper(servers.dataDir, stack.namespace);
     await run(join(root, 'bin', 'drover'), ['run', PLAN, '--name', 'move-web-1', '--yes']);
-    const watched = await terminalPicture(
+    const watched = await takeTerminalScreenshot(
       'watch.png',
       'drover watch move-web-1',
       (text) => /● promote/.test(text) && /● warm-up/.test(text),
     );
     expect(watched).toContain('promote');
-    const list = await terminalPicture('get.png', 'drover get');
+    const list = await takeTerminalScreenshot('get.png', 'drover get');
     expect(list).toMatch(/move-web-1.*Succeeded/);
-    const tree = await terminalPicture('describe.png', 'drover describe move-web-1');
+    const tree = await takeTerminalScreenshot('describe.png', 'drover describe move-web-1');
     expect(tree).toMatch(/warm-up/);
   });
 
   it("show that run in Temporal's Web UI, at the URL that describe prints", async () => {
     const { stdout } = await run(join(root, 'bin', 'drover'), ['describe', 'move-web-1']);
     const [address = ''] = /http:\S+\/workflows\/\S+/.exec(stdout) ?? [];
-    await picture('web-ui-run.png', address, { width: 1280, height: 900 });
+    await takeScreenshot('web-ui-run.png', address, { width: 1280, height: 900 });
   });
 
   it("show an operator's flows: a bootstrap, its tasks in the Web UI, and a stuck flow", async () => {
-    const stand = await openStand(oceanbase, {
+    const environment = await startOperatorTestEnvironment(oceanbase, {
       dataDir: join(root, '.drover'),
       operator: await oceanbaseOperator(),
     });
-    onTestFinished(() => stand.close());
-    const space = await Space.open(stand, { name: 'shop' });
-    await bringCommand('.drover', space.namespace);
-    const watching = terminalPicture('flow-get.png', 'drover kubectl get obcluster -w --request-timeout 45s');
+    onTestFinished(() => environment.close());
+    const space = await OperatorTestNamespace.open(environment, { name: 'shop' });
+    await writeCliWrapper('.drover', space.namespace);
+    const watching = takeTerminalScreenshot(
+      'flow-get.png',
+      'drover kubectl get obcluster -w --request-timeout 45s',
+    );
     await sleep(3000);
     await createCluster(space, 'east', { replicas: [1, 1, 1] });
     await run(join(root, 'bin', 'drover'), [
@@ -153,8 +163,8 @@ describe('screenshots', () => {
       '--timeout=120s',
     ]);
     const { workflowId = '', firstRunId } =
-      annotatedEpoch((await space.ready(OBCluster, 'east')).metadata) ?? {};
-    const page = `${stand.endpoints.temporalUi}/namespaces/default/workflows/${encodeURIComponent(workflowId)}/${firstRunId}/timeline?sort=ascending`;
+      parseEpochAnnotation((await space.ready(OBCluster, 'east')).metadata) ?? {};
+    const page = `${environment.endpoints.temporalUi}/namespaces/default/workflows/${encodeURIComponent(workflowId)}/${firstRunId}/timeline?sort=ascending`;
     await space.create(OBTenant, 'shop', { spec: tenantSpec('shop', 'east') });
     await space.ready(OBTenant, 'shop');
     await space.patch(OBTenant, 'shop', { spec: { pools: poolsOf(99) } });
@@ -163,12 +173,12 @@ describe('screenshots', () => {
       'shop',
       ({ status }) => (status?.operationContext?.failureRule?.retryCount ?? 0) >= 4,
     );
-    expect(await terminalPicture('flow-describe.png', 'drover flow describe obtenant/shop')).toContain(
+    expect(await takeTerminalScreenshot('flow-describe.png', 'drover flow describe obtenant/shop')).toContain(
       'flow retry',
     );
     expect(await watching).toMatch(/ new .*wait[^]* bootstrapped [^]* running/);
     // The page of an open run never stops polling, so send refresh signals until the entity continues as new.
-    const { client, connection } = await connectTemporal(stand.endpoints);
+    const { client, connection } = await connectTemporal(environment.endpoints);
     onTestFinished(() => connection.close());
     const first = client.workflow.getHandle(workflowId, firstRunId);
     while ((await first.describe()).status.name === 'RUNNING')
@@ -176,12 +186,15 @@ describe('screenshots', () => {
         .getHandle(workflowId)
         .signal('look')
         .then(() => sleep(200));
-    await picture('web-ui-flow.png', page, { width: 1280, height: 1200 });
+    await takeScreenshot('web-ui-flow.png', page, { width: 1280, height: 1200 });
   });
 
   it('show the front page of the manual', async () => {
     const site = join(root, 'site');
     await run(process.execPath, ['dist/scripts/site.js', '--to', site]);
-    await picture('site.png', pathToFileURL(join(site, 'index.html')).href, { width: 1080, height: 680 });
+    await takeScreenshot('site.png', pathToFileURL(join(site, 'index.html')).href, {
+      width: 1080,
+      height: 680,
+    });
   });
 });

@@ -9,10 +9,10 @@ const ROWS = 60;
 const LINE = 20;
 const CHARACTER = 8.43;
 const PADDING = 16;
-const COLOURS = ['#3b4252', '#e06c75', '#98c379', '#e5c07b', '#61afef', '#c678dd', '#56b6c2', '#d8dee9'];
+const COLORS = ['#3b4252', '#e06c75', '#98c379', '#e5c07b', '#61afef', '#c678dd', '#56b6c2', '#d8dee9'];
 const BRIGHT = ['#7f8896', '#ff8a94', '#b5e890', '#ffd68a', '#84c8ff', '#e29bf5', '#7fdbe6', '#ffffff'];
 
-export interface Shown {
+export interface TerminalCapture {
   html: string;
   /** The screen's text, without colors. */
   text: string;
@@ -25,10 +25,10 @@ export interface Shown {
  * @param options.when called with the screen's text on every change; the first match is captured. Default: capture on
  *   exit
  */
-export async function shown(
+export async function captureTerminal(
   command: string,
   options: { cwd?: string; env?: NodeJS.ProcessEnv; when?: (text: string) => boolean } = {},
-): Promise<Shown> {
+): Promise<TerminalCapture> {
   const terminal = new xterm.Terminal({
     cols: COLUMNS,
     rows: ROWS,
@@ -41,16 +41,17 @@ export async function shown(
     env: { ...process.env, TERM: 'xterm-256color', ...options.env },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  let kept: Shown | undefined;
+  let capture: TerminalCapture | undefined;
   for await (const chunk of child.stdout) {
     await new Promise<void>((resolve) => terminal.write(chunk as Buffer, resolve));
-    if (kept === undefined && options.when?.(textOf(terminal)) === true) kept = pageOf(terminal, command);
+    if (capture === undefined && options.when?.(textOf(terminal)) === true)
+      capture = renderPage(terminal, command);
   }
-  if (options.when !== undefined && kept === undefined)
+  if (options.when !== undefined && capture === undefined)
     throw new Error(
       `${command} never showed the expected output; the final screen was:\n${textOf(terminal)}`,
     );
-  return kept ?? pageOf(terminal, command);
+  return capture ?? renderPage(terminal, command);
 }
 
 function linesOf(terminal: Terminal): { cells: IBufferCell[]; text: string }[] {
@@ -71,10 +72,10 @@ const textOf = (terminal: Terminal): string =>
     .join('\n')
     .trimEnd();
 
-function pageOf(terminal: Terminal, command: string): Shown {
+function renderPage(terminal: Terminal, command: string): TerminalCapture {
   const lines = linesOf(terminal);
   const used = lines.slice(0, lines.findLastIndex(({ text }) => text.trim() !== '') + 1);
-  const body = [`<b>$ ${escape(command)}</b>`, ...used.map(({ cells }) => lineOf(cells))].join('\n');
+  const body = [`<b>$ ${escape(command)}</b>`, ...used.map(({ cells }) => renderLine(cells))].join('\n');
   const html = `<!doctype html><meta charset="utf-8"><style>
 body { margin: 0; background: #1e222a; }
 pre { margin: 0; padding: ${PADDING}px; color: #d8dee9; font: 14px/${LINE}px 'DejaVu Sans Mono', monospace; }
@@ -91,7 +92,7 @@ pre { margin: 0; padding: ${PADDING}px; color: #d8dee9; font: 14px/${LINE}px 'De
 }
 
 /** Merges adjacent cells with the same style into one element. */
-function lineOf(cells: readonly IBufferCell[]): string {
+function renderLine(cells: readonly IBufferCell[]): string {
   const runs: { style: string; text: string }[] = [];
   for (const cell of cells) {
     if (cell.getWidth() === 0) continue;
@@ -108,9 +109,9 @@ function lineOf(cells: readonly IBufferCell[]): string {
 }
 
 function styleOf(cell: IBufferCell): string {
-  const colour = cell.isFgPalette() ? [...COLOURS, ...BRIGHT][cell.getFgColor()] : undefined;
+  const color = cell.isFgPalette() ? [...COLORS, ...BRIGHT][cell.getFgColor()] : undefined;
   return [
-    colour === undefined ? '' : `color:${colour}`,
+    color === undefined ? '' : `color:${color}`,
     cell.isBold() !== 0 ? 'font-weight:700' : '',
     cell.isDim() !== 0 ? 'opacity:.65' : '',
     cell.isUnderline() !== 0 ? 'text-decoration:underline' : '',

@@ -7,18 +7,18 @@ import { prepareEngines } from '../../iac/prepare.js';
 import { drover } from '../../support/drover.js';
 import { createAccount } from '../../support/accounts.js';
 import { historyTexts } from '../../support/histories.js';
-import { heal, stop } from '../../support/parts.js';
+import { restartDeadComponents, stop } from '../../support/parts.js';
 import { servers } from '../../support/servers.js';
 import { openStack, poll, condition, unique, type Stack } from '../../support/stack.js';
-import { workspacesOf, type Workspaces } from '../../terraform/support/workspaces.js';
+import { createWorkspaceHelpers, type WorkspaceHelpers } from '../../terraform/support/workspaces.js';
 
 let stack: Stack;
-let iac: Workspaces;
+let iac: WorkspaceHelpers;
 let cloud: Counter;
 beforeAll(async () => {
   await prepareEngines();
   stack = await openStack('tf-engines');
-  iac = workspacesOf(stack);
+  iac = createWorkspaceHelpers(stack);
 });
 beforeEach(async () => {
   cloud = await startCounter();
@@ -60,14 +60,14 @@ describe.each(ENGINE_NAMES)('%s', (engine) => {
   });
 
   it('keeps the provider version of the last apply until the configuration requires another [T5.1]', async () => {
-    const asking = (version: string): string =>
+    const configRequiring = (version: string): string =>
       cloud.header.replace('source =', `version = "${version}", source =`) + thing('a');
-    const name = await iac.workspace(asking('1.0.0'), { engine });
+    const name = await iac.workspace(configRequiring('1.0.0'), { engine });
     expect(await iac.ended(await iac.start(name))).toMatchObject({ phase: 'applied' });
     const plan = async (version: string) => {
       const run = await iac.start(name, {
         type: 'plan_only',
-        configuration: { files: { 'main.tf': asking(version) } },
+        configuration: { files: { 'main.tf': configRequiring(version) } },
       });
       const { phase, message } = await iac.ended(run);
       return { phase, message, installed: /Installed.* v([\d.]+)/.exec(await tf('logs', run))?.[1] };
@@ -124,10 +124,14 @@ describe.each(ENGINE_NAMES)('%s', (engine) => {
 describe('a runner that stops sending heartbeats', () => {
   beforeAll(async () => {
     await stop('bridge');
-    await heal({ DROVER_IAC_HOST_SILENCE: '10s', DROVER_IAC_KILL_AFTER: '1s', DROVER_SILENCE: '3s' });
+    await restartDeadComponents({
+      DROVER_IAC_HOST_SILENCE: '10s',
+      DROVER_IAC_KILL_AFTER: '1s',
+      DROVER_SILENCE: '3s',
+    });
   });
 
-  async function silent(file: 'runner.lock' | 'engine.json' = 'runner.lock') {
+  async function startAndFreeze(file: 'runner.lock' | 'engine.json' = 'runner.lock') {
     const name = await iac.workspace(cloud.header + thing('slow') + thing('last', { after: 'slow' }));
     const run = await iac.start(name);
     await iac.until(run, ({ resources = [] }) =>
@@ -139,8 +143,8 @@ describe('a runner that stops sending heartbeats', () => {
   }
 
   it('keeps its phase and slot, and finishes the apply when it returns [T7.5]', async () => {
-    const { name, run, comeBack } = await silent();
-    const status = await iac.waitsFor(run, 'HostSilent');
+    const { name, run, comeBack } = await startAndFreeze();
+    const status = await iac.waitForProgressReason(run, 'HostSilent');
     expect(status.phase).toBe('running');
     expect(condition({ status }, 'Progressing')?.message).toMatch(/since .*release/);
     await iac.untilWorkspace(name, (now) => now.status?.lock?.kind === 'run');
@@ -151,7 +155,7 @@ describe('a runner that stops sending heartbeats', () => {
   });
 
   it('interrupts its engine if it returns after a release, and its late state is kept [T7.5]', async () => {
-    const { name, run, comeBack } = await silent();
+    const { name, run, comeBack } = await startAndFreeze();
     await tf('release', run, '--reason', 'the host is gone', '--yes');
     expect(await iac.ended(run)).toMatchObject({ phase: 'apply_unknown' });
     comeBack();
@@ -166,7 +170,7 @@ describe('a runner that stops sending heartbeats', () => {
   });
 
   it('has its frozen engine killed only after an interrupt [T15.3]', async () => {
-    const { run } = await silent('engine.json');
+    const { run } = await startAndFreeze('engine.json');
     await iac.annotate('TerraformRun', run, { 'iac.drover.dev/kill': 'too early' });
     await iac.event(run, 'InterruptFirst');
     await tf('cancel', run, '--interrupt', '--yes');

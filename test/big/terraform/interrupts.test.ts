@@ -8,15 +8,15 @@ import { startCounter, thing, type Counter } from '../../iac/counter.js';
 import { prepareEngines } from '../../iac/prepare.js';
 import { drover } from '../../support/drover.js';
 import { openStack, poll, type Stack } from '../../support/stack.js';
-import { workspacesOf, type Workspaces } from '../../terraform/support/workspaces.js';
+import { createWorkspaceHelpers, type WorkspaceHelpers } from '../../terraform/support/workspaces.js';
 
 let stack: Stack;
-let iac: Workspaces;
+let iac: WorkspaceHelpers;
 let cloud: Counter;
 beforeAll(async () => {
   await prepareEngines();
   stack = await openStack('tf-engines');
-  iac = workspacesOf(stack);
+  iac = createWorkspaceHelpers(stack);
 });
 beforeEach(async () => {
   cloud = await startCounter();
@@ -27,22 +27,22 @@ afterAll(() => stack.close());
 const tf = async (...args: string[]): Promise<string> =>
   (await drover('tf', ...args, '-n', stack.namespace)).out;
 
-async function gracefully(run: string): Promise<void> {
+async function finishGracefully(run: string): Promise<void> {
   await iac.interrupted(run);
   cloud.release();
 }
 
-const WAYS: Record<string, (run: string) => Promise<void>> = {
+const TERMINATIONS: Record<string, (run: string) => Promise<void>> = {
   async '`tf cancel --interrupt`'(run) {
     await iac.annotate('TerraformRun', run, { 'iac.drover.dev/cancel': 'interrupt' });
-    await gracefully(run);
+    await finishGracefully(run);
   },
   async 'SIGTERM, then SIGINT, to the runner'(run) {
     const runner = await iac.pidOf(run, 'runner.lock');
     process.kill(runner, 'SIGTERM');
     await iac.interrupted(run);
     process.kill(runner, 'SIGINT');
-    await gracefully(run);
+    await finishGracefully(run);
   },
   async 'SIGKILL to the runner'(run) {
     process.kill(await iac.pidOf(run, 'runner.lock'), 'SIGKILL');
@@ -54,7 +54,9 @@ const WAYS: Record<string, (run: string) => Promise<void>> = {
 };
 
 /** Starts an apply and waits until it has replaced one resource, created another, and is creating a third. */
-async function inTheMiddle(engine: (typeof ENGINE_NAMES)[number]): Promise<{ name: string; run: string }> {
+async function startPartialApply(
+  engine: (typeof ENGINE_NAMES)[number],
+): Promise<{ name: string; run: string }> {
   const name = await iac.workspace(cloud.header + thing('replaced', { name: 'old' }), { engine });
   expect(await iac.ended(await iac.start(name))).toMatchObject({ phase: 'applied' });
   const text =
@@ -73,13 +75,13 @@ async function inTheMiddle(engine: (typeof ENGINE_NAMES)[number]): Promise<{ nam
 
 const rows: string[] = [];
 const cases = ENGINE_NAMES.flatMap((engine) =>
-  Object.entries(WAYS).map(([way, end]) => [engine, way, end] as const),
+  Object.entries(TERMINATIONS).map(([way, end]) => [engine, way, end] as const),
 );
 
 it.each(cases)(
   '%s, %s: exactly the resources missing from the state are in doubt [T7.7] [T8.7] [T8.9]',
   async (engine, way, end) => {
-    const { name, run } = await inTheMiddle(engine);
+    const { name, run } = await startPartialApply(engine);
     await end(run);
     const { phase, reason, inDoubt = [] } = await iac.ended(run);
     const state = await tf('state', 'pull', name);

@@ -4,19 +4,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import { watchObjects } from '../../../bench/lib/object-watch.js';
-import { usageOf } from '../../../bench/lib/processes.js';
+import { readProcessUsage } from '../../../bench/lib/processes.js';
 import { sum } from '../../../bench/lib/statistics.js';
 import { watchRunners } from '../../../bench/terraform/runners.js';
 import { dataPaths } from '../../../local/paths.js';
 import { readState } from '../../../local/state.js';
-import { heal, stop } from '../../support/parts.js';
+import { restartDeadComponents, stop } from '../../support/parts.js';
 import { servers } from '../../support/servers.js';
 import { openStack, unique } from '../../support/stack.js';
-import { workspacesOf } from '../../terraform/support/workspaces.js';
-import { SIZES, tell } from '../sizes.js';
+import { createWorkspaceHelpers } from '../../terraform/support/workspaces.js';
+import { SIZES, logResult } from '../sizes.js';
 
 const MAX_OPERATIONS = 4;
 const rounds = Array.from({ length: SIZES.workspaceRuns }, (_, n) => String(n));
@@ -32,12 +32,14 @@ resource "terraform_data" "thing" {
 
 it(`${names.length} workspaces with ${rounds.length} runs each: all are applied in order, none starves, and the host stays within its limit [T2.5] [T3.2]`, async () => {
   await stop('worker');
-  await heal({}, { DROVER_IAC_MAX_OPERATIONS: String(MAX_OPERATIONS) });
+  await restartDeadComponents({}, { DROVER_IAC_MAX_OPERATIONS: String(MAX_OPERATIONS) });
   const processes = (await readState(dataPaths(servers.dataDir).state))?.processes ?? {};
   const cpuSeconds = () =>
-    Promise.all(Object.values(processes).map(async ({ pid }) => (await usageOf(pid))?.cpuSeconds ?? 0));
+    Promise.all(
+      Object.values(processes).map(async ({ pid }) => (await readProcessUsage(pid))?.cpuSeconds ?? 0),
+    );
   const stack = await openStack('tf-load');
-  const iac = workspacesOf(stack);
+  const iac = createWorkspaceHelpers(stack);
   const runs = await watchObjects<TerraformRun>(
     stack.kube,
     { apiVersion: TERRAFORM_API, kind: 'TerraformRun' },
@@ -58,13 +60,13 @@ it(`${names.length} workspaces with ${rounds.length} runs each: all are applied 
   for (const value of rounds)
     for (const name of names) created.push(await iac.start(name, { variables: [{ key: 'round', value }] }));
   const ended = await Promise.all(
-    created.map((run) => runs.until(run, ({ status }) => isEnd(status?.phase))),
+    created.map((run) => runs.until(run, ({ status }) => isTerminalRunPhase(status?.phase))),
   );
   const perRun = (await cpuSeconds()).map((seconds, n) => (seconds - (before[n] ?? 0)) / created.length);
-  tell(
+  logResult(
     `${created.length} runs in ${Math.round((performance.now() - began) / 1000)} s, ${sum(perRun).toFixed(2)} CPU s each`,
   );
-  tell(
+  logResult(
     Object.keys(processes)
       .map((name, n) => `${name} ${perRun[n]?.toFixed(2)}`)
       .join(', '),

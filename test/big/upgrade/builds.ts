@@ -13,26 +13,26 @@ const run = promisify(execFile);
 const MAX_BUFFER = 256 << 20;
 const BUILD_TIMEOUT_MS = 900_000;
 /** Folders that a build does not need. */
-const LEFT_OUT = new Set(['node_modules', 'dist', '.git', '.drover', 'test']);
+const EXCLUDED = new Set(['node_modules', 'dist', '.git', '.drover', 'test']);
 
 /** A built tree. */
 export interface Build {
   /** The name in reports. */
-  called: string;
+  label: string;
   version: string;
   root: string;
 }
 
 /** Returns a function that builds on the first call only. */
-export function lazily(make: () => Promise<Build>): () => Promise<Build> {
-  let made: Promise<Build> | undefined;
-  return () => (made ??= make());
+export function memoizeBuild(make: () => Promise<Build>): () => Promise<Build> {
+  let cached: Promise<Build> | undefined;
+  return () => (cached ??= make());
 }
 
 /** The existing build of the checkout under test. */
 export async function thisBuild(): Promise<Build> {
   const root = packageRoot();
-  return { called: 'this', version: await versionOf(root), root };
+  return { label: 'this', version: await versionOf(root), root };
 }
 
 /** Builds the same sources with another version, to simulate a compatible release. */
@@ -40,14 +40,14 @@ export async function buildAs(version: string): Promise<Build> {
   const root = await mkdtemp(join(tmpdir(), 'drover-build-'));
   await cp(packageRoot(), root, {
     recursive: true,
-    filter: (path) => !LEFT_OUT.has(path.slice(packageRoot().length + 1).split('/')[0] ?? ''),
+    filter: (path) => !EXCLUDED.has(path.slice(packageRoot().length + 1).split('/')[0] ?? ''),
   });
   await mkdir(join(root, 'test'), { recursive: true });
   // Use hard links, because the bundler resolves packages only inside the tree.
   await run('cp', ['-al', join(packageRoot(), 'node_modules'), join(root, 'node_modules')]).catch(() =>
     run('cp', ['-a', join(packageRoot(), 'node_modules'), join(root, 'node_modules')]),
   );
-  return build(root, { called: version, version });
+  return build(root, { label: version, version });
 }
 
 /** Builds an older commit with its own dependencies, including the Temporal SDK, and gives it a version. */
@@ -74,7 +74,7 @@ export async function buildRelease({ commit, version }: { commit: string; versio
     await buildRevision(root, commit, version);
     await writeFile(complete, '');
   });
-  return { called: commit.slice(0, 8), version, root };
+  return { label: commit.slice(0, 8), version, root };
 }
 
 async function buildRevision(root: string, revision: string, version: string): Promise<Build> {
@@ -83,7 +83,7 @@ async function buildRevision(root: string, revision: string, version: string): P
   await run('tar', ['-xf', archive, '-C', root]);
   await rm(archive);
   await run('npm', ['ci', '--ignore-scripts', '--no-audit'], { cwd: root, maxBuffer: MAX_BUFFER });
-  return build(root, { called: revision.slice(0, 8), version });
+  return build(root, { label: revision.slice(0, 8), version });
 }
 
 /**
@@ -92,8 +92,8 @@ async function buildRevision(root: string, revision: string, version: string): P
  *
  * @returns undefined if the history does not go back that far, as in a shallow clone
  */
-export async function olderRevision(): Promise<string | undefined> {
-  const tried = [
+export async function findOlderRevision(): Promise<string | undefined> {
+  const strategies = [
     () => git('describe', '--tags', '--match', 'v*', '--abbrev=0', 'HEAD^'),
     async () => {
       const first = await git('log', '--diff-filter=A', '--format=%H', '--', 'deploy/chart/Chart.yaml');
@@ -101,7 +101,7 @@ export async function olderRevision(): Promise<string | undefined> {
       return commit === '' ? '' : git('rev-parse', '--verify', `${commit}^`);
     },
   ];
-  for (const find of tried) {
+  for (const find of strategies) {
     const found = await find().catch(() => '');
     if (found !== '') return found;
   }
@@ -113,7 +113,7 @@ const git = async (...args: string[]): Promise<string> => {
   return stdout.trim();
 };
 
-async function build(root: string, { called, version }: Omit<Build, 'root'>): Promise<Build> {
+async function build(root: string, { label, version }: Omit<Build, 'root'>): Promise<Build> {
   const file = join(root, 'package.json');
   const manifest = JSON.parse(await readFile(file, 'utf8')) as object;
   await writeFile(file, JSON.stringify({ ...manifest, version }));
@@ -125,7 +125,7 @@ async function build(root: string, { called, version }: Omit<Build, 'root'>): Pr
     const [program, ...args] = command;
     await run(program, args, { cwd: root, maxBuffer: MAX_BUFFER });
   }
-  return { called, version, root };
+  return { label, version, root };
 }
 
 const versionOf = async (root: string): Promise<string> =>

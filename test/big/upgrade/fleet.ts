@@ -11,19 +11,19 @@ import { servers } from '../../support/servers.js';
 import { unique } from '../../support/stack.js';
 import type { Build } from './builds.js';
 
-type Program = 'bridge' | 'worker';
+type Component = 'bridge' | 'worker';
 
 interface Member {
-  program: Program;
+  component: Component;
   build: Build;
   record: ProcessRecord;
 }
 
 export interface Fleet {
   /** Starts a component and waits until it is ready. */
-  start(program: Program, build: Build): Promise<void>;
+  start(component: Component, build: Build): Promise<void>;
   /** Replaces the oldest process of another build. The new process is ready before the old one is stopped. */
-  replaceOne(program: Program, by: Build): Promise<void>;
+  replaceOne(component: Component, by: Build): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -35,26 +35,26 @@ const GRACE_SECONDS = 3;
 export function createFleet(): Fleet {
   let members: Member[] = [];
 
-  async function start(program: Program, build: Build): Promise<void> {
-    const folder = join(dataPaths(servers.dataDir).root, unique(program));
+  async function start(component: Component, build: Build): Promise<void> {
+    const folder = join(dataPaths(servers.dataDir).root, unique(component));
     await mkdir(folder, { recursive: true });
     const { health } = await choosePorts({ names: ['health'], remembered: {}, keep: () => false });
     const spec: ProcessSpec = {
-      name: program,
+      name: component,
       command: process.execPath,
-      args: [join(build.root, 'dist', 'programs', `${FILES[program]}.js`)],
+      args: [join(build.root, 'dist', 'programs', `${FILES[component]}.js`)],
       env: {
         DROVER_KUBECONFIG: servers.kubeconfig,
         DROVER_SEAL_RING: dataPaths(servers.dataDir).sealRing,
         DROVER_CONTROLLER_IDENTITY: 'true',
         DROVER_EGRESS_ALLOW_LOOPBACK: 'true',
         DROVER_HEALTH_PORT: String(health),
-        DROVER_SHUTDOWN_GRACE_SECONDS: program === 'worker' ? String(GRACE_SECONDS) : undefined,
-        DROVER_LAST_ATTEMPT: program === 'bridge' ? '3s' : undefined,
+        DROVER_SHUTDOWN_GRACE_SECONDS: component === 'worker' ? String(GRACE_SECONDS) : undefined,
+        DROVER_LAST_ATTEMPT: component === 'bridge' ? '3s' : undefined,
         TEMPORAL_ADDRESS: servers.temporal,
         TEMPORAL_NAMESPACE: servers.temporalNamespace,
       },
-      log: join(folder, `${program}.log`),
+      log: join(folder, `${component}.log`),
       ready: async () => {
         const response = await fetch(`http://127.0.0.1:${health}/readyz`);
         if (!response.ok) throw new Error(await response.text());
@@ -63,17 +63,17 @@ export function createFleet(): Fleet {
       readyTimeoutMs: 90_000,
     };
     const record = await startDetached(spec);
-    members.push({ program, build, record });
-    await recordServer(folder, program, record);
+    members.push({ component, build, record });
+    await recordServer(folder, component, record);
     await waitReady(spec, record);
   }
 
   return {
     start,
-    async replaceOne(program, by) {
-      const old = members.find((member) => member.program === program && member.build !== by);
-      if (old === undefined) throw new Error(`every ${program} already runs build ${by.called}`);
-      await start(program, by);
+    async replaceOne(component, by) {
+      const old = members.find((member) => member.component === component && member.build !== by);
+      if (old === undefined) throw new Error(`every ${component} already runs build ${by.label}`);
+      await start(component, by);
       await stopProcess(old.record, (GRACE_SECONDS + 15) * 1000);
       members = members.filter((member) => member !== old);
     },

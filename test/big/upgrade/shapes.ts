@@ -10,7 +10,7 @@ import { condition, http } from '../../support/stack.js';
 import type { Stack } from '../../support/stack.js';
 
 /** A started run and its expected results. */
-export interface Journey {
+export interface UpgradeRun {
   shape: string;
   moment: string;
   execution: DRPlanExecution;
@@ -22,10 +22,10 @@ export interface Journey {
   configMaps: readonly string[];
   jobs: number;
   /** Resolves when the test has done the manual step that the run needs, if any. */
-  helped: Promise<void>;
+  intervention: Promise<void>;
 }
 
-interface Ground {
+interface ShapeContext {
   stack: Stack;
   recorder: Recorder;
   /** The prefix of object names and recorder paths. */
@@ -34,14 +34,14 @@ interface Ground {
 
 /** A plan and its expected results. */
 interface Shape {
-  actions: (ground: Ground) => Action[];
+  actions: (context: ShapeContext) => Action[];
   plan?: Partial<DRPlanSpec>;
-  expects: (id: string) => Partial<Pick<Journey, 'phase' | 'effects' | 'configMaps' | 'jobs'>>;
-  help?: (ground: Ground, execution: DRPlanExecution) => Promise<void>;
+  expects: (id: string) => Partial<Pick<UpgradeRun, 'phase' | 'effects' | 'configMaps' | 'jobs'>>;
+  intervene?: (context: ShapeContext, execution: DRPlanExecution) => Promise<void>;
 }
 
 const wait = (duration: string): Action => ({ name: `wait-${duration}`, type: 'Wait', wait: { duration } });
-const call = ({ recorder, id }: Ground, name: string, query = '', more: Partial<Action> = {}): Action =>
+const call = ({ recorder, id }: ShapeContext, name: string, query = '', more: Partial<Action> = {}): Action =>
   http(name, `${recorder.url}/${id}/${name}${query}`, {
     rollback: { http: { url: `${recorder.url}/${id}/${name}-undo?delay=1500`, method: 'POST' } },
     ...more,
@@ -59,60 +59,60 @@ const CHAIN = ['a', 'b', 'c', 'd', 'e', 'f'];
 
 const SHAPES: Record<string, Shape> = {
   chain: {
-    actions: (ground) => CHAIN.map((name) => call(ground, name, '?delay=2500')),
+    actions: (context) => CHAIN.map((name) => call(context, name, '?delay=2500')),
     expects: (id) => ({ effects: once(id, ...CHAIN) }),
   },
   wide: {
-    actions: (ground) =>
+    actions: (context) =>
       ['p', 'q', 'r', 's', 't'].map((name, index) =>
-        call(ground, name, `?delay=${3000 + index * 2500}`, { dependsOn: [] }),
+        call(context, name, `?delay=${3000 + index * 2500}`, { dependsOn: [] }),
       ),
     expects: (id) => ({ effects: once(id, 'p', 'q', 'r', 's', 't') }),
   },
   timer: {
-    actions: (ground) => [call(ground, 'before'), wait('12s'), call(ground, 'after')],
+    actions: (context) => [call(context, 'before'), wait('12s'), call(context, 'after')],
     expects: (id) => ({ effects: once(id, 'before', 'after') }),
   },
   watch: {
-    actions: (ground) => [
+    actions: (context) => [
       {
         name: 'go',
         type: 'Wait',
         timeout: '5m',
         wait: {
-          for: { apiVersion: 'v1', kind: 'ConfigMap', name: `${ground.id}-go` },
+          for: { apiVersion: 'v1', kind: 'ConfigMap', name: `${context.id}-go` },
           condition: 'object.data.site == "b"',
         },
       },
-      call(ground, 'gone'),
+      call(context, 'gone'),
     ],
     expects: (id) => ({ effects: once(id, 'gone') }),
-    async help({ stack, id }, execution) {
-      await stack.until(execution, (now) => now.status?.phase === 'Running', HELP_MS);
-      await later(10_000);
+    async intervene({ stack, id }, execution) {
+      await stack.until(execution, (now) => now.status?.phase === 'Running', INTERVENTION_TIMEOUT_MS);
+      await delay(10_000);
       await stack.apply(configMap(`${id}-go`, 'b'));
     },
   },
   objects: {
-    actions: (ground) => [
-      object('create', 'Create', configMap(`${ground.id}-made`, 'a')),
+    actions: (context) => [
+      object('create', 'Create', configMap(`${context.id}-made`, 'a')),
       wait('8s'),
-      { ...object('apply', 'Apply', configMap(`${ground.id}-applied`, 'b')) },
+      { ...object('apply', 'Apply', configMap(`${context.id}-applied`, 'b')) },
       wait('3s'),
-      call(ground, 'done'),
+      call(context, 'done'),
     ],
     expects: (id) => ({ effects: once(id, 'done'), configMaps: [`${id}-made`, `${id}-applied`] }),
   },
   job: {
-    actions: (ground) => [
+    actions: (context) => [
       {
         name: 'job',
         type: 'Job',
         timeout: '5m',
         job: {
-          namespace: ground.stack.namespace,
+          namespace: context.stack.namespace,
           template: {
-            metadata: { labels: { scenario: ground.id } },
+            metadata: { labels: { scenario: context.id } },
             spec: {
               backoffLimit: 0,
               template: {
@@ -123,53 +123,53 @@ const SHAPES: Record<string, Shape> = {
           },
         },
       },
-      call(ground, 'done'),
+      call(context, 'done'),
     ],
     expects: (id) => ({ effects: once(id, 'done'), jobs: 1 }),
   },
   nested: {
-    actions: (ground) => [
-      { name: 'inner', type: 'Plan', plan: { name: `${ground.id}-inner` } },
-      call(ground, 'outer'),
+    actions: (context) => [
+      { name: 'inner', type: 'Plan', plan: { name: `${context.id}-inner` } },
+      call(context, 'outer'),
     ],
     expects: (id) => ({ effects: once(id, 'inner', 'outer') }),
   },
   paused: {
-    actions: (ground) => [
+    actions: (context) => [
       wait('4s'),
       // The first response is an error, and only a manual retry repeats the call.
-      call(ground, 'again', '?fail=1', { retryPolicy: { limit: 0 } }),
+      call(context, 'again', '?fail=1', { retryPolicy: { limit: 0 } }),
       wait('2s'),
     ],
     plan: { onFailure: 'Pause' },
     expects: (id) => ({ effects: { [`/${id}/again`]: 2 } }),
-    async help({ stack }, execution) {
+    async intervene({ stack }, execution) {
       const paused = await stack.until(
         execution,
         (now) => condition(now, 'Progressing')?.reason === 'Paused' || isTerminalExecution(now.status?.phase),
-        HELP_MS,
+        INTERVENTION_TIMEOUT_MS,
       );
       const run = stack.temporal.workflow.getHandle(paused.status?.temporal?.workflowId ?? '');
-      await later(3_000);
+      await delay(3_000);
       await run.signal(PLAN_SIGNALS.retry, {});
     },
   },
   rollback: {
-    actions: (ground) => [
-      call(ground, 'one', '?delay=2000'),
-      call(ground, 'two', '?delay=2000'),
+    actions: (context) => [
+      call(context, 'one', '?delay=2000'),
+      call(context, 'two', '?delay=2000'),
       wait('4s'),
-      http('fail', `${ground.recorder.url}/${ground.id}/fail?status=400`),
+      http('fail', `${context.recorder.url}/${context.id}/fail?status=400`),
     ],
     plan: { onFailure: 'Rollback' },
     expects: (id) => ({ phase: 'Failed', effects: once(id, 'one', 'two', 'one-undo', 'two-undo') }),
   },
   revert: {
-    actions: (ground) => [
-      call(ground, 'one'),
-      call(ground, 'two'),
-      call(ground, 'three'),
-      call(ground, 'four'),
+    actions: (context) => [
+      call(context, 'one'),
+      call(context, 'two'),
+      call(context, 'three'),
+      call(context, 'four'),
     ],
     expects: (id) => ({
       effects: once(id, ...['one', 'two', 'three', 'four'].flatMap((name) => [name, `${name}-undo`])),
@@ -180,28 +180,28 @@ const SHAPES: Record<string, Shape> = {
 export const SHAPE_NAMES = Object.keys(SHAPES);
 
 /** The time for a run to reach the point where it needs a manual step. */
-const HELP_MS = 180_000;
-const later = (ms: number): Promise<void> =>
+const INTERVENTION_TIMEOUT_MS = 180_000;
+const delay = (ms: number): Promise<void> =>
   new Promise((resolve) => {
     setTimeout(resolve, ms);
   });
 
-export interface Prepared {
+export interface PreparedUpgradeRun {
   shape: string;
   moment: string;
-  begin(): Promise<Journey>;
+  begin(): Promise<UpgradeRun>;
 }
 
 /** Creates the plan of a run. For a revert, also runs the execution to revert. */
-export async function prepare(
-  { stack, recorder }: Omit<Ground, 'id'>,
+export async function prepareUpgradeRun(
+  { stack, recorder }: Omit<ShapeContext, 'id'>,
   { shape, moment, id }: { shape: string; moment: string; id: string },
-): Promise<Prepared> {
-  const ground: Ground = { stack, recorder, id };
-  const { actions, plan = {}, expects, help } = SHAPES[shape]!;
+): Promise<PreparedUpgradeRun> {
+  const context: ShapeContext = { stack, recorder, id };
+  const { actions, plan = {}, expects, intervene } = SHAPES[shape]!;
   if (shape === 'nested')
-    await stack.simplePlan(`${id}-inner`, [wait('6s'), call(ground, 'inner', '?delay=3000')]);
-  await stack.simplePlan(id, actions(ground), { plan });
+    await stack.simplePlan(`${id}-inner`, [wait('6s'), call(context, 'inner', '?delay=3000')]);
+  await stack.simplePlan(id, actions(context), { plan });
   const before = shape === 'revert' ? await stack.ended(await stack.execute(id)) : undefined;
   return {
     shape,
@@ -217,13 +217,13 @@ export async function prepare(
         configMaps: [],
         jobs: 0,
         ...expects(id),
-        helped: help === undefined ? Promise.resolve() : help(ground, execution),
+        intervention: intervene === undefined ? Promise.resolve() : intervene(context, execution),
       };
     },
   };
 }
 
-export interface Outcome {
+export interface UpgradeRunOutcome {
   shape: string;
   moment: string;
   lost: string[];
@@ -232,14 +232,14 @@ export interface Outcome {
 }
 
 /** Waits for a run to finish and checks its effects. */
-export async function outcomeOf(
-  { stack, recorder }: Omit<Ground, 'id'>,
-  journey: Journey,
+export async function checkUpgradeRun(
+  { stack, recorder }: Omit<ShapeContext, 'id'>,
+  run: UpgradeRun,
   timeoutMs: number,
-): Promise<Outcome> {
-  const { shape, moment, execution } = journey;
-  const outcome: Outcome = { shape, moment, lost: [], repeated: [], stuck: [] };
-  const ended = await Promise.all([stack.ended(execution, timeoutMs), journey.helped]).then(
+): Promise<UpgradeRunOutcome> {
+  const { shape, moment, execution } = run;
+  const outcome: UpgradeRunOutcome = { shape, moment, lost: [], repeated: [], stuck: [] };
+  const ended = await Promise.all([stack.ended(execution, timeoutMs), run.intervention]).then(
     ([now]) => now,
     (error: unknown) => {
       outcome.stuck.push(errorMessage(error));
@@ -248,14 +248,14 @@ export async function outcomeOf(
   );
   if (ended === undefined) return outcome;
   const { phase, reason, message } = ended.status ?? {};
-  if (phase !== journey.phase) outcome.lost.push(`${phase ?? ''} ${reason ?? ''}: ${message ?? ''}`);
-  for (const [path, keys] of Object.entries(journey.effects)) {
+  if (phase !== run.phase) outcome.lost.push(`${phase ?? ''} ${reason ?? ''}: ${message ?? ''}`);
+  for (const [path, keys] of Object.entries(run.effects)) {
     const seen = recorder.effects(path);
     if (seen < keys) outcome.lost.push(`${path} ${seen} of ${keys}`);
     if (seen > keys) outcome.repeated.push(`${path} ${seen} instead of ${keys}`);
   }
   const { namespace } = stack;
-  for (const name of journey.configMaps) {
+  for (const name of run.configMaps) {
     if ((await stack.kube.get({ apiVersion: 'v1', kind: 'ConfigMap', namespace, name })) === undefined)
       outcome.lost.push(`ConfigMap ${name}`);
   }
@@ -263,13 +263,16 @@ export async function outcomeOf(
     { apiVersion: 'batch/v1', kind: 'Job' },
     { namespace, labelSelector: `scenario=${execution.spec.planRef}` },
   );
-  if (items.length < journey.jobs) outcome.lost.push('Job');
-  if (items.length > journey.jobs) outcome.repeated.push(`${items.length} Jobs`);
+  if (items.length < run.jobs) outcome.lost.push('Job');
+  if (items.length > run.jobs) outcome.repeated.push(`${items.length} Jobs`);
   return outcome;
 }
 
 /** Formats a table of shapes by rollout points. Each cell counts the runs that were lost, repeated or stuck. */
-export function tableOf(outcomes: readonly Outcome[], moments: readonly string[]): string {
+export function formatOutcomeTable(
+  outcomes: readonly UpgradeRunOutcome[],
+  moments: readonly string[],
+): string {
   const cell = (shape: string, moment: string): string => {
     const of = outcomes.filter((one) => one.shape === shape && one.moment === moment);
     const count = (part: 'lost' | 'repeated' | 'stuck'): number =>

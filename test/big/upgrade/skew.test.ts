@@ -2,38 +2,38 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { forAll } from '../../../bench/lib/load.js';
-import { applyDefinitions, readObjects } from '../../../local/apply.js';
+import { forEachConcurrently } from '../../../bench/lib/load.js';
+import { applyCrds, readObjects } from '../../../local/apply.js';
 import { startRecorder } from '../../support/recorder.js';
 import type { Recorder } from '../../support/recorder.js';
-import { kill, mend } from '../../support/parts.js';
+import { kill, repairStack } from '../../support/parts.js';
 import { servers } from '../../support/servers.js';
 import { http, openStack, unique } from '../../support/stack.js';
 import type { Stack } from '../../support/stack.js';
-import { tell } from '../sizes.js';
-import { buildAs, buildOlder, lazily, olderRevision, thisBuild } from './builds.js';
+import { logResult } from '../sizes.js';
+import { buildAs, buildOlder, memoizeBuild, findOlderRevision, thisBuild } from './builds.js';
 import type { Build } from './builds.js';
 import { createFleet } from './fleet.js';
 import type { Fleet } from './fleet.js';
-import { outcomeOf, prepare, SHAPE_NAMES } from './shapes.js';
-import type { Prepared } from './shapes.js';
+import { checkUpgradeRun, prepareUpgradeRun, SHAPE_NAMES } from './shapes.js';
+import type { PreparedUpgradeRun } from './shapes.js';
 
-const PATIENCE_MS = 180_000;
+const RUN_TIMEOUT_MS = 180_000;
 const PARALLEL = 6;
 
-const revision = await olderRevision();
-const here = await thisBuild();
+const revision = await findOlderRevision();
+const current = await thisBuild();
 const others: [string, () => Promise<Build>][] = [
-  ['the next release', lazily(() => buildAs('0.3.0'))],
+  ['the next release', memoizeBuild(() => buildAs('0.3.0'))],
   ...(revision === undefined
     ? []
-    : ([['an older commit', lazily(() => buildOlder(revision, '0.1.0'))]] satisfies typeof others)),
+    : ([['an older commit', memoizeBuild(() => buildOlder(revision, '0.1.0'))]] satisfies typeof others)),
 ];
 /** The parts that come from the other build. */
 type Part = 'bridge' | 'worker' | 'definitions';
-const skews = others.flatMap(([called, other]) =>
+const skews = others.flatMap(([label, other]) =>
   ([['bridge'], ['worker'], ['bridge', 'worker'], ['bridge', 'definitions']] satisfies Part[][]).map(
-    (parts): [string, () => Promise<Build>, Part[]] => [`${parts.join(' and ')} of ${called}`, other, parts],
+    (parts): [string, () => Promise<Build>, Part[]] => [`${parts.join(' and ')} of ${label}`, other, parts],
   ),
 );
 
@@ -47,14 +47,14 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await fleet.close();
-  await define(here);
-  await mend();
+  await define(current);
+  await repairStack();
   await recorder.close();
   await stack.temporal.connection.close();
 });
 
 const define = async ({ root }: Build): Promise<void> =>
-  applyDefinitions(stack.kube, await readObjects(join(root, 'deploy', 'crds')));
+  applyCrds(stack.kube, await readObjects(join(root, 'deploy', 'crds')));
 
 /** Runs the CLI of a build. */
 function drover({ root }: Build, ...args: string[]): Promise<{ code: number; out: string }> {
@@ -70,35 +70,37 @@ function drover({ root }: Build, ...args: string[]): Promise<{ code: number; out
 describe('version skew', () => {
   it.each(skews)('executes runs of all shapes with the %s', async (title, build, parts: Part[]) => {
     const other = await build();
-    const of = (part: Part): Build => (parts.includes(part) ? other : here);
-    const [bridge, worker, definitions] = [of('bridge'), of('worker'), of('definitions')];
+    const of = (part: Part): Build => (parts.includes(part) ? other : current);
+    const [bridge, worker, crds] = [of('bridge'), of('worker'), of('definitions')];
     await fleet.close();
-    await define(definitions);
+    await define(crds);
     await fleet.start('worker', worker);
     await fleet.start('bridge', bridge);
-    const ready: Prepared[] = [];
+    const ready: PreparedUpgradeRun[] = [];
     const stem = unique('skew');
-    await forAll(
+    await forEachConcurrently(
       SHAPE_NAMES,
       async (shape) => {
-        ready.push(await prepare({ stack, recorder }, { shape, moment: title, id: `${stem}-${shape}` }));
+        ready.push(
+          await prepareUpgradeRun({ stack, recorder }, { shape, moment: title, id: `${stem}-${shape}` }),
+        );
       },
       PARALLEL,
     );
-    const journeys = await Promise.all(ready.map((one) => one.begin()));
+    const runs = await Promise.all(ready.map((one) => one.begin()));
     const outcomes = await Promise.all(
-      journeys.map((journey) => outcomeOf({ stack, recorder }, journey, PATIENCE_MS)),
+      runs.map((run) => checkUpgradeRun({ stack, recorder }, run, RUN_TIMEOUT_MS)),
     );
     const bad = outcomes.filter(
       ({ lost, repeated, stuck }) => lost.length + repeated.length + stuck.length > 0,
     );
-    tell(`${title}: ${outcomes.length - bad.length} of ${outcomes.length} runs had the expected result`);
+    logResult(`${title}: ${outcomes.length - bad.length} of ${outcomes.length} runs had the expected result`);
     expect(bad).toEqual([]);
 
     // Each CLI can start runs on the other release and read their status.
     const name = unique('cli');
     await stack.simplePlan(name, [http('a', `${recorder.url}/${name}`)]);
-    for (const build of [here, bridge]) {
+    for (const build of [current, bridge]) {
       const at = ['-n', stack.namespace];
       const ran = await drover(build, 'run', name, '--yes', '--watch', '--rerun', ...at);
       expect(ran.code, ran.out).toBe(0);
@@ -107,7 +109,7 @@ describe('version skew', () => {
       expect((await drover(build, 'get', 'executions', ...at)).out).toContain(execution);
     }
     expect(recorder.effects(`/${name}`)).toBe(2);
-    const check = await drover(here, 'upgrade', '--check', '--temporal', servers.temporal);
+    const check = await drover(current, 'upgrade', '--check', '--temporal', servers.temporal);
     expect(check.out).toMatch(/^(safe now|not now)/m);
   });
 });

@@ -92,7 +92,7 @@ const SCENARIOS: Record<string, (scripted: ScriptedWorker) => Promise<Recorded>>
   },
   async nested(scripted) {
     const ref = { name: 'child', uid: 'u', plan: 'inner', phase: 'Running' };
-    let looks = 0;
+    let polls = 0;
     const run = await scripted.run(
       {
         stages: stages({
@@ -103,8 +103,8 @@ const SCENARIOS: Record<string, (scripted: ScriptedWorker) => Promise<Recorded>>
       {
         'look sub': () =>
           Promise.resolve(
-            ((looks += 1) < 4
-              ? { kind: 'waiting', ref, message: `look ${looks}` }
+            ((polls += 1) < 4
+              ? { kind: 'waiting', ref, message: `look ${polls}` }
               : {
                   kind: 'ended',
                   outcome: { phase: 'Failed', reason: 'PlanCancelled', message: 'cancelled', effect: 'Done' },
@@ -114,14 +114,14 @@ const SCENARIOS: Record<string, (scripted: ScriptedWorker) => Promise<Recorded>>
     );
     await until(run, 'look sub');
     await scripted.signal(`${run.handle.workflowId}/s0`, 'look', undefined);
-    while (looks < 2) await new Promise((resolve) => setTimeout(resolve, 25));
+    while (polls < 2) await new Promise((resolve) => setTimeout(resolve, 25));
     await run.handle.signal('cancel');
     return run;
   },
   /** A workspace run that is cancelled while it applies. */
   async terraformAction(scripted) {
     const ref = { name: 'site-run', uid: 'u', workspace: 'site', phase: 'running' };
-    let looks = 0;
+    let polls = 0;
     const run = await scripted.run(
       {
         stages: stages({
@@ -132,8 +132,8 @@ const SCENARIOS: Record<string, (scripted: ScriptedWorker) => Promise<Recorded>>
       {
         'look site': () =>
           Promise.resolve(
-            ((looks += 1) < 4
-              ? { kind: 'waiting', run: ref, message: `look ${looks}` }
+            ((polls += 1) < 4
+              ? { kind: 'waiting', run: ref, message: `look ${polls}` }
               : {
                   kind: 'ended',
                   outcome: { phase: 'Succeeded', message: 'applied', outputs: { run: ref } },
@@ -143,7 +143,7 @@ const SCENARIOS: Record<string, (scripted: ScriptedWorker) => Promise<Recorded>>
     );
     await until(run, 'look site');
     await scripted.signal(`${run.handle.workflowId}/s0`, 'look', undefined);
-    while (looks < 2) await new Promise((resolve) => setTimeout(resolve, 25));
+    while (polls < 2) await new Promise((resolve) => setTimeout(resolve, 25));
     await run.handle.signal('cancel');
     return run;
   },
@@ -182,9 +182,9 @@ const SCENARIOS: Record<string, (scripted: ScriptedWorker) => Promise<Recorded>>
     });
   },
   async approved(scripted) {
-    const asks = action('ask', { type: 'Approval', step: { kind: 'approval' } });
+    const approval = action('ask', { type: 'Approval', step: { kind: 'approval' } });
     const run = await scripted.run(
-      { stages: stages({ name: 'one', workflows: [workflow([asks, 'b'])] }) },
+      { stages: stages({ name: 'one', workflows: [workflow([approval, 'b'])] }) },
       {
         'decide ask': {
           kind: 'approval',

@@ -2,10 +2,10 @@ import { execFile } from 'node:child_process';
 import { realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import type { Backend } from '../../../components/terraform/store/backend.js';
+import type { StoreBackend } from '../../../components/terraform/store/backend.js';
 import { openFileBackend } from '../../../components/terraform/store/files/file-backend.js';
 import { openPostgresBackend } from '../../../components/terraform/store/postgres/postgres-backend.js';
-import { findPostgresPrograms, startPostgres } from '../../terraform/support/own-postgres.js';
+import { findPostgresBinDir, startPostgres } from '../../terraform/support/own-postgres.js';
 import { rotateKey } from '../samples/keyrings.js';
 import {
   openSampleStore,
@@ -22,9 +22,9 @@ export async function recordPostgresStore(sample: string): Promise<void> {
   const server = await startPostgres();
   try {
     const url = await server.database();
-    await writeSample(sample, () => openPostgresBackend({ url, onTrouble: () => undefined }));
+    await writeSample(sample, () => openPostgresBackend({ url, onIdleError: () => undefined }));
     // pg_dump is next to the real server binary, and the PATH may have only a link to that.
-    const postgres = await realpath(join((await findPostgresPrograms()) ?? '', 'postgres'));
+    const postgres = await realpath(join((await findPostgresBinDir()) ?? '', 'postgres'));
     const pgDump = join(dirname(postgres), 'pg_dump');
     const { stdout } = await promisify(execFile)(pgDump, ['--inserts', '--no-owner', '--no-privileges', url]);
     // Only psql understands backslash commands, and comments name the machine's build of PostgreSQL.
@@ -35,7 +35,7 @@ export async function recordPostgresStore(sample: string): Promise<void> {
 }
 
 /** Writes the sample under two keys, as a store is after a key rotation. */
-async function writeSample(sample: string, openBackend: () => Promise<Backend>): Promise<void> {
+async function writeSample(sample: string, openBackend: () => Promise<StoreBackend>): Promise<void> {
   const keys = join(sample, 'keys');
   await rotateKey(keys, 'old');
   const before = await openSampleStore(await openBackend(), keys);

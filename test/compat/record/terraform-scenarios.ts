@@ -7,16 +7,16 @@ import type {
   ScriptedWorkspace,
 } from '../../support/scripted-terraform.js';
 
-const isAt = (run: ScriptedTfRun, stage: string) =>
+const waitForStage = (run: ScriptedTfRun, stage: string) =>
   run.until(`it is at ${stage}`, ({ progress }) => progress?.stage === stage);
 
 /** Every scenario gets a workspace, which is retired at the end. */
-interface Scene {
+interface ScenarioContext {
   scripted: ScriptedTerraform;
   workspace: ScriptedWorkspace;
 }
 
-const SCENARIOS: Record<string, (scene: Scene) => Promise<ScriptedTfRun>> = {
+const SCENARIOS: Record<string, (scene: ScenarioContext) => Promise<ScriptedTfRun>> = {
   /** A complete run with tasks, an approval, a trigger and a notification. */
   async terraformApplied({ scripted, workspace }) {
     const run = await scripted.run(
@@ -35,15 +35,15 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<ScriptedTfRun>> = {
       },
       { workspaceOf: workspace },
     );
-    await isAt(run, 'apply_pending');
+    await waitForStage(run, 'apply_pending');
     await run.request('1');
     const apply = await run.operation('apply');
-    apply.say({
+    apply.report({
       ...begun(),
       step: 'applying',
       moves: [{ address: 'a.one', action: 'create', status: 'applying' }],
     });
-    await isAt(run, 'applying');
+    await waitForStage(run, 'applying');
     apply.end(applyEnd({ phase: 'applied' }));
     await run.result();
     return run;
@@ -52,8 +52,8 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<ScriptedTfRun>> = {
   async terraformCancelled({ scripted, workspace }) {
     const run = await scripted.run({ turn: 'workspace', held: ['plan-1'] }, { workspaceOf: workspace });
     const plan = await run.operation('plan-1');
-    plan.say({ ...begun(), step: 'planning' });
-    await isAt(run, 'planning');
+    plan.report({ ...begun(), step: 'planning' });
+    await waitForStage(run, 'planning');
     await run.handle.signal('cancel', 'test');
     await run.until('a kill', () => run.recording.events.includes('kill plan-1'));
     plan.end(planEnd({ phase: 'cancelled', reason: 'Cancelled', message: 'killed' }));
@@ -69,8 +69,8 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<ScriptedTfRun>> = {
       { workspaceOf: workspace },
     );
     const apply = await run.operation('apply');
-    apply.say({ ...begun(), step: 'applying' });
-    await isAt(run, 'applying');
+    apply.report({ ...begun(), step: 'applying' });
+    await waitForStage(run, 'applying');
     await run.handle.terminate();
     const closed = { run: run.uid, name: 'x', workflowId: run.handle.workflowId, how: 'terminated' };
     await workspace.handle().signal('runClosed', closed);

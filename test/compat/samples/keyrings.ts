@@ -10,10 +10,10 @@ import { newSealKey, parseSealKeys, seal, SEAL_PURPOSES, type SealPurpose } from
 import { createSigner, SEED_BYTES, type Signed } from '../../../api/core/signature.js';
 import { deriveHubIdentity, encryptForHub } from '../../../api/migration/hub-key.js';
 import { createDataConverter } from '../../../runtime/encryption/data-converter.js';
-import { keyFolder } from '../../../runtime/encryption/key-folder.js';
-import { openKeyRing, type KeyRing } from '../../../runtime/encryption/key-ring.js';
+import { createDirectoryKeySource } from '../../../runtime/encryption/key-folder.js';
+import { openKeyring, type Keyring } from '../../../runtime/encryption/key-ring.js';
 import {
-  mintToken,
+  mintServerToken,
   TOKEN_PURPOSES,
   type TokenBearer,
 } from '../../../components/terraform/shared/server-tokens.js';
@@ -38,8 +38,8 @@ function rethrow(error: unknown): never {
   throw error;
 }
 
-export const openKeyFolder = (folder: string): Promise<KeyRing> =>
-  openKeyRing({ source: keyFolder(folder), onFault: rethrow });
+export const openKeyFolder = (folder: string): Promise<Keyring> =>
+  openKeyring({ source: createDirectoryKeySource(folder), onFault: rethrow });
 
 export async function openPayloadCodec(folder: string): Promise<PayloadCodec> {
   const [codec] = (await createDataConverter({ keys: folder, onFault: rethrow })).payloadCodecs ?? [];
@@ -95,10 +95,10 @@ async function recordTokens(folder: string): Promise<KeyringContents['tokens']> 
   const tokens: KeyringContents['tokens'] = [];
   for (const id of KEY_IDS) {
     await rotateKey(folder, id);
-    const ring = await openKeyFolder(folder);
+    const keyring = await openKeyFolder(folder);
     for (const purpose of TOKEN_PURPOSES) {
       const bearer = { purpose, id: ['bridge', 'worker'].includes(purpose) ? '' : 'sample/1' };
-      tokens.push({ bearer, token: await mintToken(ring, bearer) });
+      tokens.push({ bearer, token: await mintServerToken(keyring, bearer) });
     }
   }
   return tokens;

@@ -1,6 +1,6 @@
 /** A small state store with every kind of record: a finished run, a run in the middle of its apply, and a user's lock. */
-import { LOGS } from '../../../components/terraform/server/open-store.js';
-import type { Backend } from '../../../components/terraform/store/backend.js';
+import { STORE_LOG_OPTIONS } from '../../../components/terraform/server/open-store.js';
+import type { StoreBackend } from '../../../components/terraform/store/backend.js';
 import { openStateStore, type StateStore } from '../../../components/terraform/store/state-store.js';
 import {
   bytesOf,
@@ -20,8 +20,8 @@ export const LIVE_RUN = '00000000-0000-4000-8000-0000000000a2';
 const OBJECT = { namespace: 'iac', name: 'network' };
 const LINEAGE = 'sample';
 
-export async function openSampleStore(backend: Backend, keys: string): Promise<StateStore> {
-  return openStateStore({ backend, ring: await openKeyFolder(keys), ...LOGS });
+export async function openSampleStore(backend: StoreBackend, keys: string): Promise<StateStore> {
+  return openStateStore({ backend, keyring: await openKeyFolder(keys), ...STORE_LOG_OPTIONS });
 }
 
 export async function writeFinishedRun(store: StateStore): Promise<void> {
@@ -34,9 +34,9 @@ export async function writeUnfinishedWork(store: StateStore): Promise<void> {
   await startApply(store, LIVE_RUN, 2);
   await store.slots.describe(LOCKED_WORKSPACE, { object: OBJECT });
   await store.namesakes.note(LOCKED_WORKSPACE, OBJECT);
-  await store.slots.lock(LOCKED_WORKSPACE, { id: 'lock-1', info: '{}', user: 'admin', mayMend: false });
+  await store.slots.lock(LOCKED_WORKSPACE, { id: 'lock-1', info: '{}', user: 'admin', mayRepair: false });
   const state = await keepState(store, LOCKED_WORKSPACE, 7);
-  await store.versions.addByPerson(LOCKED_WORKSPACE, { lock: 'lock-1', user: 'admin' }, state);
+  await store.versions.addByUser(LOCKED_WORKSPACE, { lock: 'lock-1', user: 'admin' }, state);
 }
 
 async function keepState(store: StateStore, workspace: string, serial: number): Promise<NewState> {
@@ -65,7 +65,7 @@ async function startApply(store: StateStore, run: string, serial: number): Promi
     step: 'applying',
     moves: [{ address: 'terraform_data.network', action: 'create', status: 'applying' }],
     log: Object.fromEntries(
-      LOGS.streams.map((name) => [name, { offset: 0, text: `${name} of ${serial}\n` }]),
+      STORE_LOG_OPTIONS.streams.map((name) => [name, { offset: 0, text: `${name} of ${serial}\n` }]),
     ),
   });
   return (await versions.addTemp(WORKSPACE, id, await keepState(store, WORKSPACE, serial))).content.digest;
@@ -85,7 +85,7 @@ export async function finishApply(store: StateStore, run: string, digest: string
   await store.versions.makeFinal(WORKSPACE, id, digest);
   await store.operations.end(id, { runner: runner(), result: { phase: 'applied' }, hasBegun: true });
   const { turn } = await store.slots.slot(WORKSPACE);
-  await store.slots.release(WORKSPACE, { run, turn, judge: FREE });
+  await store.slots.release(WORKSPACE, { run, turn, decide: FREE });
   await store.runs.finish(run);
 }
 
@@ -119,6 +119,8 @@ async function readRun({ runs, operations, tasks, contents }: StateStore, run: s
     tasks: taskRows,
     blobs: await Promise.all(blobs.map((blob) => textOf(contents.read(WORKSPACE, blob)))),
     operations: await Promise.all(ids.map((id) => operations.operation(id))),
-    logs: await Promise.all(LOGS.streams.map((name) => textOf(operations.log(`${run}-apply`, name, 0)))),
+    logs: await Promise.all(
+      STORE_LOG_OPTIONS.streams.map((name) => textOf(operations.log(`${run}-apply`, name, 0))),
+    ),
   };
 }

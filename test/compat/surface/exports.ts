@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import * as operator from 'drover/operator';
-import { parse, type SyntaxNode } from '../../../scripts/syntax.js';
+import { parseTypeScript, type SyntaxNode } from '../../../scripts/syntax.js';
 import { readJson } from '../releases.js';
 
 /** The entry points of the package, and the values and types that `drover/operator` exports. */
@@ -17,7 +17,7 @@ export function listExports(): string[] {
 
 /** Types do not exist at run time, so their names come from the syntax tree. */
 function listExportedNames(file: string): string[] {
-  const statements = parse(readFileSync(file, 'utf8')).body as SyntaxNode[];
+  const statements = parseTypeScript(readFileSync(file, 'utf8')).body as SyntaxNode[];
   return statements
     .filter(({ type }) => type === 'ExportNamedDeclaration')
     .flatMap(({ specifiers, declaration }) => [

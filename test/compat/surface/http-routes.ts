@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { pino } from 'pino';
-import { PATHS as WEBHOOK_PATHS } from '../../../crd-bridge/webhook/configuration.js';
+import { WEBHOOK_PATHS } from '../../../crd-bridge/webhook/configuration.js';
 import { createCompressionCodec } from '../../../runtime/compression.js';
 import { createCodecEndpoint } from '../../../runtime/encryption/codec-endpoint.js';
 import { serveHealth } from '../../../runtime/health-server.js';

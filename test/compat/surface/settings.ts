@@ -1,9 +1,9 @@
 import { BRIDGE } from '../../../crd-bridge/config.js';
 import { GATEWAY } from '../../../components/migration/gateway/config.js';
 import { HUB_AGENT } from '../../../components/migration/hub-agent/config.js';
-import { programOf } from '../../../components/task-flow/kit/config.js';
+import { describeOperatorProgram } from '../../../components/task-flow/kit/config.js';
 import oceanbase from '../../../components/task-flow/oceanbase/operator.js';
-import { variablesOf, type OptionTable } from '../../../runtime/options/option.js';
+import { environmentVariablesFor, type OptionTable } from '../../../runtime/options/option.js';
 import { SERVER } from '../../../components/terraform/server/config.js';
 import { WORKER } from '../../../worker/config.js';
 
@@ -13,7 +13,7 @@ const COMPONENTS: Record<string, { options: OptionTable; prefix?: string }> = {
   server: SERVER,
   gateway: GATEWAY,
   'hub-agent': HUB_AGENT,
-  operator: programOf(oceanbase),
+  operator: describeOperatorProgram(oceanbase),
 };
 
 /** The flags and environment variables of every long-running component, hidden and deprecated ones included. */
@@ -21,7 +21,7 @@ export function listSettings(): string[] {
   return Object.entries(COMPONENTS).flatMap(([component, { options, prefix }]) =>
     Object.entries(options).flatMap(([name, option]) => [
       `setting ${component} --${name}`,
-      ...variablesOf(name, option, prefix).flatMap((variable) => [
+      ...environmentVariablesFor(name, option, prefix).flatMap((variable) => [
         `setting ${component} ${variable}`,
         `variable ${variable}`,
       ]),

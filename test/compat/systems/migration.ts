@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { openHubs } from '../../../local/hubs/control.js';
+import { openSimulatedHubs } from '../../../local/hubs/control.js';
 import { poll } from '../../support/poll.js';
 import type { SystemScenario } from './system.js';
 
@@ -43,7 +43,7 @@ export const migration: SystemScenario = {
     await cli.run('kubectl', 'annotate', ...ACCOUNTS, '--all', 'example.com/reconcile=now');
     await cli.run('migration', 'watch', 'move');
     expect(await cli.read('.status.phase', ...MIGRATION)).toBe('Completed');
-    const { clusters, violations } = await (await openHubs(cli.dataDir)).oracle();
+    const { clusters, violations } = await (await openSimulatedHubs(cli.dataDir)).oracle();
     expect({ clusters, violations }).toEqual({ clusters: { cluster1: 'hub-b' }, violations: {} });
   },
 };

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { openSite } from '../../../local/placement/site-handle.js';
+import { openSimCluster } from '../../../local/placement/site-handle.js';
 import type { Cli } from './cli.js';
 import type { SystemScenario } from './system.js';
 
@@ -9,7 +9,7 @@ const condition = (type: string): string => `.status.conditions[?(@.type=="${typ
 /** Speeds up the simulated storage so that one minute lasts three seconds. */
 async function speedUpStorage({ dataDir }: Cli): Promise<void> {
   for (const name of ['east', 'west'] as const)
-    await (await openSite(dataDir, name)).knobs({ timeScale: 1 / 20 });
+    await (await openSimCluster(dataDir, name)).updateSettings({ timeScale: 1 / 20 });
 }
 
 /** A failover that is waiting to clean up its lost primary cluster. */
@@ -23,7 +23,7 @@ export const placement: SystemScenario = {
     await cli.applyExample('placement/00-policy.yaml');
     await cli.applyExample('placement/10-shop.yaml');
     await cli.waitFor(condition('Protected'), 'True', ...SHOP);
-    await (await openSite(cli.dataDir, 'east')).kill();
+    await (await openSimCluster(cli.dataDir, 'east')).kill();
     await cli.run('placement', 'failover', 'shop', 'west', '-n', 'retail', '--watch', '--yes');
     expect(await cli.read(condition('PeerReady'), ...SHOP)).toBe('False');
   },

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { strikeMigrations } from './main.js';
+import { injectMigrationFaults } from './main.js';
 
 it(
   'a kill after each step leaves every cluster on one hub [M10.1]',
   { tags: ['faults'], timeout: 600_000 },
   async () => {
-    expect(await strikeMigrations('--sides after --rounds 0'.split(' '))).toBe(0);
+    expect(await injectMigrationFaults('--sides after --rounds 0'.split(' '))).toBe(0);
   },
 );

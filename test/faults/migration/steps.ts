@@ -2,10 +2,10 @@
  * The steps of a migration, each identified by a write that an API server receives. A read-only step is identified by
  * the write that it waits for.
  */
-import type { Write } from '../tripwire.js';
+import type { InterceptedWrite } from '../tripwire.js';
 
 /** The resources that the steps write. */
-export const RESOURCES = [
+export const STEP_RESOURCES = [
   'managedclusters',
   'manifestworks/status',
   'managedserviceaccounts',
@@ -14,46 +14,46 @@ export const RESOURCES = [
 ];
 
 /** The migration under test: one cluster reaches the target, and the other is rolled back. */
-export interface Journey {
+export interface MigrationScenario {
   name: string;
   good: string;
   bad: string;
 }
 
-type Test = (write: Write, journey: Journey) => boolean;
+type WriteMatcher = (write: InterceptedWrite, scenario: MigrationScenario) => boolean;
 
 const is =
-  (server: string, operation: string, kind: string, of: keyof Journey): Test =>
-  (write, journey) =>
+  (server: string, operation: string, kind: string, of: keyof MigrationScenario): WriteMatcher =>
+  (write, scenario) =>
     write.server === server &&
     write.operation === operation &&
     write.object.kind === kind &&
-    write.object.metadata.name.includes(journey[of]);
+    write.object.metadata.name.includes(scenario[of]);
 const marks =
-  (server: string, of: keyof Journey, rank: number): Test =>
-  (write, journey) =>
-    is(server, 'UPDATE', 'ManagedCluster', of)(write, journey) &&
+  (server: string, of: keyof MigrationScenario, rank: number): WriteMatcher =>
+  (write, scenario) =>
+    is(server, 'UPDATE', 'ManagedCluster', of)(write, scenario) &&
     !write.isStatus &&
     write.object.metadata.annotations?.['dr.bkbcs.tencent.com/migration']?.endsWith(`/${rank}`) === true;
-const shows =
-  (phase: string): Test =>
-  (write, journey) =>
-    is('global', 'UPDATE', 'ManagedClusterMigration', 'name')(write, journey) &&
+const entersPhase =
+  (phase: string): WriteMatcher =>
+  (write, scenario) =>
+    is('global', 'UPDATE', 'ManagedClusterMigration', 'name')(write, scenario) &&
     write.object.status?.phase === phase;
 /** Matches the klusterlet's status report on a ManifestWork that references no other hub. */
 const applies =
-  (server: string, of: keyof Journey): Test =>
-  (write, journey) =>
-    is(server, 'UPDATE', 'ManifestWork', of)(write, journey) &&
+  (server: string, of: keyof MigrationScenario): WriteMatcher =>
+  (write, scenario) =>
+    is(server, 'UPDATE', 'ManifestWork', of)(write, scenario) &&
     write.isStatus &&
     !JSON.stringify(write.object.spec).includes('bootstrap-hub-b');
 
-export const STEPS: Record<string, Test> = {
+export const MIGRATION_STEPS: Record<string, WriteMatcher> = {
   claim: marks('hub-a', 'good', 1),
   account: is('global', 'CREATE', 'ManagedServiceAccount', 'name'),
   rights: is('hub-b', 'CREATE', 'ClusterRoleBinding', 'name'),
   annotate: marks('hub-a', 'good', 2),
-  collect: shows('Deploying'),
+  collect: entersPhase('Deploying'),
   apply: is('hub-b', 'CREATE', 'ManagedCluster', 'good'),
   flip: marks('hub-a', 'good', 4),
   proven: applies('hub-b', 'good'),
@@ -65,5 +65,5 @@ export const STEPS: Record<string, Test> = {
   'remove-copy': is('hub-b', 'DELETE', 'ManagedCluster', 'bad'),
   withdraw: is('hub-b', 'DELETE', 'ClusterRoleBinding', 'name'),
   delete: is('hub-a', 'DELETE', 'ManagedCluster', 'good'),
-  end: shows('Failed'),
+  end: entersPhase('Failed'),
 };

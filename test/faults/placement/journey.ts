@@ -2,40 +2,42 @@
  * The scenario that one application runs while faults are injected. Invariants and volume data are checked after every
  * move.
  */
-import { conditionOf } from '../../../api/placement/control.js';
-import type { Application } from '../../placement/support/application.js';
-import type { SiteName } from '../../placement/support/stand.js';
+import { findRamenCondition } from '../../../api/placement/control.js';
+import type { TestApplication } from '../../placement/support/application.js';
+import type { SimClusterName } from '../../placement/support/stand.js';
 import type { Random } from '../random.js';
 
 /** @returns the cluster that must be the primary afterwards */
-type Move = (app: Application, home: SiteName, peer: SiteName) => Promise<SiteName>;
+type Move = (app: TestApplication, primary: SimClusterName, peer: SimClusterName) => Promise<SimClusterName>;
 
 const MOVES: Record<string, Move> = {
-  async failover(app, _home, peer) {
+  async failover(app, _primary, peer) {
     await app.failOver(peer);
     return peer;
   },
-  async relocate(app, _home, peer) {
+  async relocate(app, _primary, peer) {
     await app.relocate(peer);
     return peer;
   },
-  async stay(app, home) {
-    await app.failOver(home);
-    return home;
+  async stay(app, primary) {
+    await app.failOver(primary);
+    return primary;
   },
-  async turn(app, home, peer) {
+  async turn(app, primary, peer) {
     await app.relocate(peer);
-    await app.until((now) => conditionOf(now, 'PeerReady')?.observedGeneration === now.metadata.generation);
-    await app.relocate(home);
-    return home;
+    await app.until(
+      (now) => findRamenCondition(now, 'PeerReady')?.observedGeneration === now.metadata.generation,
+    );
+    await app.relocate(primary);
+    return primary;
   },
-  async 'test and revert'(app, home, peer) {
+  async 'test and revert'(app, primary, peer) {
     const { action = null, failoverCluster = null } = (await app.get())?.spec ?? {};
     await app.test(peer);
     await app.patch({ spec: { action, failoverCluster, dryRun: null } });
-    return home;
+    return primary;
   },
-  async 'test and promote'(app, _home, peer) {
+  async 'test and promote'(app, _primary, peer) {
     await app.test(peer);
     await app.failOver(peer);
     return peer;
@@ -47,17 +49,17 @@ const MOVES: Record<string, Move> = {
  *
  * @throws Error if an invariant is violated or a move does not finish
  */
-export async function travel(
-  app: Application,
+export async function runPlacementScenario(
+  app: TestApplication,
   { random, signal, done }: { random: Random; signal: AbortSignal; done: (what: string) => void },
 ): Promise<void> {
   await app.deploy({ storageClass: random.pick(['regional', 'regional-mode']) });
   done('deploy');
-  let home: SiteName = 'east';
+  let primary: SimClusterName = 'east';
   for (const [name, move] of random.shuffle(Object.entries(MOVES)).slice(random.int(4))) {
     if (signal.aborted) break;
-    home = await move(app, home, home === 'east' ? 'west' : 'east');
-    await app.restsOn(home);
+    primary = await move(app, primary, primary === 'east' ? 'west' : 'east');
+    await app.waitUntilIdleOn(primary);
     done(name);
   }
   await app.remove();

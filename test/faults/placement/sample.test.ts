@@ -1,10 +1,12 @@
 import { expect, it } from 'vitest';
-import { strikePlacement } from './main.js';
+import { runPlacementFaults } from './main.js';
 
 it(
   'violates no invariant and loses no synced data under 40 faults [P4.3]',
   { tags: ['faults'], timeout: 900_000 },
   async () => {
-    expect(await strikePlacement('--faults 40 --journeys 8 --patience 300 --seconds 480'.split(' '))).toBe(0);
+    expect(await runPlacementFaults('--faults 40 --journeys 8 --patience 300 --seconds 480'.split(' '))).toBe(
+      0,
+    );
   },
 );

@@ -1,34 +1,34 @@
 /** Runs application scenarios, and injects each fault preferably at steps that it has not hit yet. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../../api/core/errors.js';
-import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
-import { conditionOf, isAtRest } from '../../../api/placement/control.js';
-import { planOf } from '../../../api/placement/recorded-plan.js';
+import { parseEpochAnnotation } from '../../../api/core/epoch-annotation.js';
+import { findRamenCondition, isDrpcIdle } from '../../../api/placement/control.js';
+import { recordedPlanOf } from '../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../../api/placement/types.js';
 import { PLACEMENT_PROGRESS_QUERY, type PlacementProgress } from '../../../workflows/placement/contract.js';
-import { STEPS } from '../../../workflows/placement/steps.js';
-import { Application } from '../../placement/support/application.js';
-import type { Stand } from '../../placement/support/stand.js';
+import { PLACEMENT_STEPS } from '../../../workflows/placement/steps.js';
+import { TestApplication } from '../../placement/support/application.js';
+import type { PlacementTestEnv } from '../../placement/support/stand.js';
 import { createRandom } from '../random.js';
-import { FAULT_NAMES, FAULTS, type FaultName } from './faults.js';
-import { travel } from './journey.js';
+import { PLACEMENT_FAULT_NAMES, PLACEMENT_FAULTS, type PlacementFaultName } from './faults.js';
+import { runPlacementScenario } from './journey.js';
 
 /** The step that an application was at when a fault was injected. */
-interface Place {
+interface StepPosition {
   step: string;
   /** The step had finished its write and was waiting for the result. */
   isWaiting: boolean;
 }
 
-export interface PlacementOutcome {
+export interface PlacementFaultOutcome {
   /** A fault counts once for each step at which it hit an application. */
-  struck: (Place & { fault: FaultName })[];
+  injected: (StepPosition & { fault: PlacementFaultName })[];
   /** The moves that finished correctly. */
   moves: string[];
   violations: string[];
 }
 
-export interface PlacementSession {
+export interface PlacementFaultSession {
   seed: number;
   faults: number;
   journeys: number;
@@ -41,116 +41,125 @@ export interface PlacementSession {
 
 /** How long a fault lasts, and the longest that it waits for steps that it has not hit yet. */
 const FAULT_MS = 1500;
-const AIM_MS = 3000;
-const LOOK_MS = 300;
+const TARGET_WAIT_MS = 3000;
+const POLL_MS = 300;
 /** An application whose workflow does not answer the progress query within this time is not counted. */
 const QUERY_MS = 1000;
 
 /** Injects faults until there are enough or an invariant is violated, then lets every application finish. */
 export async function runPlacementSession(
-  stand: Stand,
-  session: PlacementSession,
-): Promise<PlacementOutcome> {
-  const outcome: PlacementOutcome = { struck: [], moves: [], violations: [] };
-  const over = new AbortController();
-  const { signal } = over;
-  session.signal.addEventListener('abort', () => over.abort());
-  setTimeout(() => over.abort(), session.signal.aborted ? 0 : session.seconds * 1000).unref();
-  const journeys = Array.from({ length: session.journeys }, async (_, index) => {
+  env: PlacementTestEnv,
+  session: PlacementFaultSession,
+): Promise<PlacementFaultOutcome> {
+  const outcome: PlacementFaultOutcome = { injected: [], moves: [], violations: [] };
+  const stop = new AbortController();
+  const { signal } = stop;
+  session.signal.addEventListener('abort', () => stop.abort());
+  setTimeout(() => stop.abort(), session.signal.aborted ? 0 : session.seconds * 1000).unref();
+  const scenarios = Array.from({ length: session.journeys }, async (_, index) => {
     const random = createRandom(session.seed * 1000 + index);
     await sleep(index * 2000);
     while (!signal.aborted) {
-      const app = new Application(stand, 'faults');
-      await travel(app, { random, signal, done: (move) => void outcome.moves.push(move) }).catch(
-        (error: unknown) => {
-          outcome.violations.push(`${app.namespace}: ${errorMessage(error)}`);
-          session.log(`VIOLATION ${outcome.violations.at(-1)}`);
-          over.abort();
-        },
-      );
+      const app = new TestApplication(env, 'faults');
+      await runPlacementScenario(app, {
+        random,
+        signal,
+        done: (move) => void outcome.moves.push(move),
+      }).catch((error: unknown) => {
+        outcome.violations.push(`${app.namespace}: ${errorMessage(error)}`);
+        session.log(`VIOLATION ${outcome.violations.at(-1)}`);
+        stop.abort();
+      });
     }
   });
   try {
-    await strike(stand, { ...session, signal }, outcome);
+    await injectFaults(env, { ...session, signal }, outcome);
   } finally {
-    over.abort();
-    await Promise.all(journeys);
+    stop.abort();
+    await Promise.all(scenarios);
   }
   return outcome;
 }
 
-async function strike(
-  stand: Stand,
-  { seed, faults, log, signal }: PlacementSession,
-  { struck }: PlacementOutcome,
+async function injectFaults(
+  env: PlacementTestEnv,
+  { seed, faults, log, signal }: PlacementFaultSession,
+  { injected }: PlacementFaultOutcome,
 ): Promise<void> {
   const random = createRandom(seed);
   for (let round = 0; ; round += 1)
-    for (const fault of random.shuffle(FAULT_NAMES)) {
-      const isNew = ({ step, isWaiting }: Place): boolean =>
-        !struck.some((one) => one.fault === fault && one.step === step && one.isWaiting === isWaiting);
-      const places = await aim(stand, isNew, signal);
-      if (signal.aborted || struck.length >= faults) return;
-      await FAULTS[fault](stand, (round + seed) % 2 === 0 ? stand.east : stand.west);
-      struck.push(...places.map((place) => ({ ...place, fault })));
-      log(`${struck.length}/${faults} ${fault} at ${places.map(({ step }) => step).join(' ')}`);
+    for (const fault of random.shuffle(PLACEMENT_FAULT_NAMES)) {
+      const isNew = ({ step, isWaiting }: StepPosition): boolean =>
+        !injected.some((one) => one.fault === fault && one.step === step && one.isWaiting === isWaiting);
+      const positions = await waitForTargets(env, isNew, signal);
+      if (signal.aborted || injected.length >= faults) return;
+      await PLACEMENT_FAULTS[fault](env, (round + seed) % 2 === 0 ? env.east : env.west);
+      injected.push(...positions.map((position) => ({ ...position, fault })));
+      log(`${injected.length}/${faults} ${fault} at ${positions.map(({ step }) => step).join(' ')}`);
       await sleep(FAULT_MS);
       // On a busy machine, an API server may exceed its startup timeout, so retry once.
-      await stand.reset().catch(() => stand.reset());
+      await env.reset().catch(() => env.reset());
     }
 }
 
 /** Waits until applications have made progress, and then briefly for positions that the fault has not hit yet. */
-async function aim(stand: Stand, isNew: (place: Place) => boolean, signal: AbortSignal): Promise<Place[]> {
-  let places = await placesOf(stand);
-  const before = JSON.stringify(places);
-  const lookAgain = (): Promise<Place[]> => sleep(LOOK_MS).then(() => placesOf(stand));
+async function waitForTargets(
+  env: PlacementTestEnv,
+  isNew: (position: StepPosition) => boolean,
+  signal: AbortSignal,
+): Promise<StepPosition[]> {
+  let positions = await currentPositions(env);
+  const before = JSON.stringify(positions);
+  const pollAgain = (): Promise<StepPosition[]> => sleep(POLL_MS).then(() => currentPositions(env));
   // Back-to-back faults would keep hitting the same steps.
-  while (!signal.aborted && places.filter((place) => !before.includes(JSON.stringify(place))).length < 2)
-    places = await lookAgain();
-  const end = Date.now() + AIM_MS;
-  while (places.filter(isNew).length < (end - Date.now()) / 300) places = await lookAgain();
-  return places;
+  while (
+    !signal.aborted &&
+    positions.filter((position) => !before.includes(JSON.stringify(position))).length < 2
+  )
+    positions = await pollAgain();
+  const end = Date.now() + TARGET_WAIT_MS;
+  while (positions.filter(isNew).length < (end - Date.now()) / 300) positions = await pollAgain();
+  return positions;
 }
 
 /**
  * Returns the steps that applications are at now. Queries the workflows, because status reports short steps only after
  * they finish.
  */
-async function placesOf({ history, temporal }: Stand): Promise<Place[]> {
+async function currentPositions({ history, temporal }: PlacementTestEnv): Promise<StepPosition[]> {
   const newest = new Map(
     history.versions
       .filter(({ resource }) => resource === 'drplacementcontrols')
       .map(({ namespace, object }) => [namespace, object as DRPlacementControl | undefined]),
   );
-  const placeOf = async (control: DRPlacementControl | undefined): Promise<Place[]> => {
+  const positionOf = async (control: DRPlacementControl | undefined): Promise<StepPosition[]> => {
     if (control?.metadata.deletionTimestamp !== undefined)
       return [
         {
           step: 'delete',
-          isWaiting: conditionOf(control, 'Progressing')?.message?.includes(': waiting') === true,
+          isWaiting: findRamenCondition(control, 'Progressing')?.message?.includes(': waiting') === true,
         },
       ];
-    if (control === undefined || isAtRest(control)) return [];
-    const workflow = temporal.workflow.getHandle(annotatedEpoch(control.metadata)?.workflowId ?? '');
+    if (control === undefined || isDrpcIdle(control)) return [];
+    const workflow = temporal.workflow.getHandle(parseEpochAnnotation(control.metadata)?.workflowId ?? '');
     const progress = await temporal
       .withDeadline(Date.now() + QUERY_MS, () =>
         workflow.query<PlacementProgress | undefined>(PLACEMENT_PROGRESS_QUERY),
       )
       .catch(() => undefined);
     // The workflow may have finished a plan whose result is still being recorded.
-    const recorded = planOf(control);
+    const recorded = recordedPlanOf(control);
     const ending = progress?.past.find(({ plan }) => recorded?.done === undefined && plan === recorded?.plan);
     const step = (progress?.plan ?? ending)?.steps.at(-1)?.step;
     return step === undefined
       ? []
       : [{ step, isWaiting: !['gate', 'write'].includes(progress?.plan?.part ?? '') }];
   };
-  const places = (await Promise.all([...newest.values()].map(placeOf))).flat();
-  return [...new Map(places.map((place) => [place.step, place])).values()].sort((a, b) =>
+  const positions = (await Promise.all([...newest.values()].map(positionOf))).flat();
+  return [...new Map(positions.map((position) => [position.step, position])).values()].sort((a, b) =>
     a.step.localeCompare(b.step),
   );
 }
 
 /** The rows of the fault table. */
-export const STRUCK_STEPS: readonly string[] = [...Object.keys(STEPS), 'delete'];
+export const FAULT_TARGET_STEPS: readonly string[] = [...Object.keys(PLACEMENT_STEPS), 'delete'];

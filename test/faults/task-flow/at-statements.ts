@@ -3,42 +3,43 @@
  * killed or frozen.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Stand } from '../../../scripts/task-flow/stand.js';
-import { blowNumber, deal, VICTIMS } from './blows.js';
-import { journey } from './journey.js';
-import { onStand, print, travel } from './session.js';
-import type { Outcome } from './session.js';
+import type { OperatorTestEnvironment } from '../../../scripts/task-flow/stand.js';
+import { nthProcessFault, injectProcessFault, FLOW_VICTIMS } from './blows.js';
+import { lifecycleScenario } from './journey.js';
+import { runFaultSession, print, runFlowScenario } from './session.js';
+import type { FaultSessionResult } from './session.js';
 
 /** How long to let flows reach the hold. */
 const GATHER_MS = 4000;
 
 /** Injects faults until both the `faults` and `strikes` counts are reached, or a violation is found. */
-export const strikeAtStatements = (
-  wanted: Record<'faults' | 'strikes' | 'journeys' | 'from', number>,
-): Promise<Outcome> =>
-  onStand({}, async (stand) => {
+export const injectFaultsAtStatements = (
+  targets: Record<'faults' | 'strikes' | 'journeys' | 'from', number>,
+): Promise<FaultSessionResult> =>
+  runFaultSession({}, async (environment) => {
     const violations: string[] = [];
     const struck: string[] = [];
-    let isStriking = true;
+    let isInjecting = true;
     let strikes = 0;
-    const travelling = Array.from({ length: wanted.journeys }, async (_, index) => {
+    const scenarios = Array.from({ length: targets.journeys }, async (_, index) => {
       // Staggered, so that one fault hits different tasks.
       await sleep(index * GATHER_MS);
-      while (isStriking) violations.push(...(await travel(stand, journey)));
+      while (isInjecting) violations.push(...(await runFlowScenario(environment, lifecycleScenario)));
     });
-    const isEnough = (): boolean => strikes >= wanted.strikes && struck.length >= wanted.faults;
+    const isEnough = (): boolean => strikes >= targets.strikes && struck.length >= targets.faults;
     for (; !isEnough() && violations.length === 0; strikes += 1)
-      struck.push(...(await strike(stand, wanted.from + strikes)));
-    isStriking = false;
-    await Promise.all(travelling);
+      struck.push(...(await injectFault(environment, targets.from + strikes)));
+    isInjecting = false;
+    await Promise.all(scenarios);
     return { strikes, struck, violations };
   });
 
 /** @returns the tasks that the flows were running */
-async function strike(stand: Stand, number: number): Promise<string[]> {
-  const { simulator } = stand;
-  const { signal, victim } = blowNumber(number);
-  const mode = (number + Math.floor(number / (2 * VICTIMS.length))) % 2 === 0 ? 'hold-after' : 'hold-before';
+async function injectFault(environment: OperatorTestEnvironment, number: number): Promise<string[]> {
+  const { simulator } = environment;
+  const { signal, victim } = nthProcessFault(number);
+  const mode =
+    (number + Math.floor(number / (2 * FLOW_VICTIMS.length))) % 2 === 0 ? 'hold-after' : 'hold-before';
   await simulator.addFault({ mode: 'lost', statement: 'writes', times: 1 });
   await simulator.addFault({ mode: 'error', times: 3 });
   for (const statement of ['switchover to standby', 'switchover to primary'])
@@ -46,9 +47,9 @@ async function strike(stand: Stand, number: number): Promise<string[]> {
   const { id } = await simulator.addFault({ mode, statement: 'writes' });
   const held = async (): Promise<number> =>
     (await simulator.faults()).find((fault) => fault.id === id)?.hits ?? 0;
-  await causeConflicts(stand);
+  await causeConflicts(environment);
   for (let tries = 0; tries < 3 && (await held()) === 0; tries += 1) await sleep(GATHER_MS);
-  const tasks = [...stand.caches].flatMap(([kind, cache]) =>
+  const tasks = [...environment.caches].flatMap(([kind, cache]) =>
     cache
       .list()
       .flatMap(({ status }) =>
@@ -58,13 +59,17 @@ async function strike(stand: Stand, number: number): Promise<string[]> {
       ),
   );
   print(`${signal} ${victim}: ${tasks.length} flows in progress, ${await held()} statements in ${mode}`);
-  await deal(stand, { signal, victim }, () => victim !== 'oceanbase' && simulator.clear());
+  await injectProcessFault(
+    environment,
+    { signal, victim },
+    () => victim !== 'oceanbase' && simulator.clear(),
+  );
   await simulator.clear();
   return tasks;
 }
 
 /** Repeatedly labels the objects that have a running flow, so that the operator's writes get 409 conflicts. */
-async function causeConflicts({ caches, kube }: Stand): Promise<void> {
+async function causeConflicts({ caches, kube }: OperatorTestEnvironment): Promise<void> {
   for (const end = Date.now() + GATHER_MS; Date.now() < end; await sleep(100))
     for (const cache of caches.values())
       for (const { metadata } of cache.list().filter(({ status }) => status?.operationContext)) {

@@ -1,42 +1,46 @@
 /** The invariants that must hold at the end of a scenario, whatever faults were injected. */
 import { eventually } from '../../../scripts/task-flow/eventually.js';
-import { repeatsIn } from '../../../scripts/task-flow/oceanbase.js';
-import type { Space } from '../../../scripts/task-flow/space.js';
+import { findRepeatedStatements } from '../../../scripts/task-flow/oceanbase.js';
+import type { OperatorTestNamespace } from '../../../scripts/task-flow/space.js';
 
 /** Retries a call to the simulator, which is also a target of faults. */
-export const insisting = <T>(ask: () => Promise<T>): Promise<T> =>
-  eventually('the simulator', () => ask().catch(() => undefined));
+export const retrySimulatorCall = <T>(call: () => Promise<T>): Promise<T> =>
+  eventually('the simulator', () => call().catch(() => undefined));
 
 /** @returns a violation if the two values differ */
-export const compare = (what: string, found: unknown, wanted: unknown): string[] =>
-  JSON.stringify(found) === JSON.stringify(wanted)
+export const findMismatch = (what: string, actual: unknown, expected: unknown): string[] =>
+  JSON.stringify(actual) === JSON.stringify(expected)
     ? []
-    : [`${what}: ${JSON.stringify(found)}, not ${JSON.stringify(wanted)}`];
+    : [`${what}: ${JSON.stringify(actual)}, not ${JSON.stringify(expected)}`];
 
 /**
  * @param expected.effects how many times each statement must have taken effect
  * @param expected.servers how many OBServers must have been created in total
  * @returns the violations
  */
-export async function audit(
-  space: Space,
-  wanted: { effects: Record<string, number>; servers: number },
+export async function auditFlowEffects(
+  testNamespace: OperatorTestNamespace,
+  expected: { effects: Record<string, number>; servers: number },
 ): Promise<string[]> {
-  const { stand, namespace } = space;
-  const effects = (await insisting(() => stand.simulator.log(namespace))).filter(
+  const { environment, namespace } = testNamespace;
+  const effects = (await retrySimulatorCall(() => environment.simulator.log(namespace))).filter(
     ({ refused }) => refused === undefined,
   );
-  const servers = [...stand.traces.keys()].filter((key) => key.startsWith(`OBServer/${namespace}/`));
+  const servers = [...environment.traces.keys()].filter((key) => key.startsWith(`OBServer/${namespace}/`));
   return [
-    ...Object.entries(wanted.effects).flatMap(([name, times]) =>
-      compare(name, effects.filter(({ statement }) => statement === name).length, times),
+    ...Object.entries(expected.effects).flatMap(([name, times]) =>
+      findMismatch(name, effects.filter(({ statement }) => statement === name).length, times),
     ),
-    ...compare('repeated statements', await insisting(() => repeatsIn(space)), []),
-    ...compare(
-      'violations reported by the simulator',
-      await insisting(() => stand.simulator.violations(namespace)),
+    ...findMismatch(
+      'repeated statements',
+      await retrySimulatorCall(() => findRepeatedStatements(testNamespace)),
       [],
     ),
-    ...compare('OBServers created in total', servers.length, wanted.servers),
+    ...findMismatch(
+      'violations reported by the simulator',
+      await retrySimulatorCall(() => environment.simulator.violations(namespace)),
+      [],
+    ),
+    ...findMismatch('OBServers created in total', servers.length, expected.servers),
   ];
 }

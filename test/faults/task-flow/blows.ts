@@ -1,8 +1,8 @@
 /** The faults that are injected into a process. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Stand } from '../../../scripts/task-flow/stand.js';
+import type { OperatorTestEnvironment } from '../../../scripts/task-flow/stand.js';
 
-export const VICTIMS = [
+export const FLOW_VICTIMS = [
   'operatorWorker',
   'operatorBridge',
   'temporal',
@@ -11,18 +11,18 @@ export const VICTIMS = [
   'etcd',
 ] as const;
 
-export interface Blow {
+export interface ProcessFault {
   signal: 'SIGKILL' | 'SIGSTOP';
-  victim: (typeof VICTIMS)[number];
+  victim: (typeof FLOW_VICTIMS)[number];
 }
 
 /** Longer than Temporal's heartbeat timeout. */
 const FREEZE_MS = 10_000;
 
 /** The sequence kills each component, then freezes each component, and repeats. */
-export const blowNumber = (number: number): Blow => ({
-  signal: Math.floor(number / VICTIMS.length) % 2 === 0 ? 'SIGKILL' : 'SIGSTOP',
-  victim: VICTIMS[number % VICTIMS.length] ?? 'operatorWorker',
+export const nthProcessFault = (number: number): ProcessFault => ({
+  signal: Math.floor(number / FLOW_VICTIMS.length) % 2 === 0 ? 'SIGKILL' : 'SIGSTOP',
+  victim: FLOW_VICTIMS[number % FLOW_VICTIMS.length] ?? 'operatorWorker',
 });
 
 /**
@@ -30,14 +30,18 @@ export const blowNumber = (number: number): Blow => ({
  *
  * @param meanwhile called as soon as the process is down
  */
-export async function deal(stand: Stand, { signal, victim }: Blow, meanwhile: () => unknown): Promise<void> {
-  const pid = await stand.pidOf(victim);
-  if (signal === 'SIGKILL') await stand.kill(victim);
+export async function injectProcessFault(
+  environment: OperatorTestEnvironment,
+  { signal, victim }: ProcessFault,
+  meanwhile: () => unknown,
+): Promise<void> {
+  const pid = await environment.pidOf(victim);
+  if (signal === 'SIGKILL') await environment.kill(victim);
   else process.kill(pid, signal);
   await meanwhile();
   if (signal === 'SIGSTOP') {
     await sleep(FREEZE_MS);
     process.kill(pid, 'SIGCONT');
   }
-  await stand.revive();
+  await environment.restartDead();
 }

@@ -1,12 +1,12 @@
 /** The points at which a flow can be interrupted: before and after each task, and the gaps listed in F10.1. */
-import { isAbandoned, markOf } from '../../../api/task-flow/marks.js';
+import { isAbandoned, getFlowAnnotation } from '../../../api/task-flow/marks.js';
 import { API } from '../../../components/task-flow/oceanbase/kinds/shared.js';
 import oceanbase from '../../../components/task-flow/oceanbase/operator.js';
 import { workflowIdOf } from '../../../scripts/task-flow/stand.js';
-import type { Write } from '../tripwire.js';
-import type { Blow } from './blows.js';
+import type { InterceptedWrite } from '../tripwire.js';
+import type { ProcessFault } from './blows.js';
 
-type Change = Write & { previous: Write['object'] };
+type Change = InterceptedWrite & { previous: InterceptedWrite['object'] };
 
 /** Gaps that end with a write by the bridge. */
 const WRITES: Record<string, (change: Change) => boolean> = {
@@ -22,10 +22,11 @@ const WRITES: Record<string, (change: Change) => boolean> = {
     operation === 'DELETE' && isAbandoned(API, object),
 };
 
-const isTaken = (object: Write['object']): boolean => markOf(API, object, 'taken-by') !== undefined;
+const isTaken = (object: InterceptedWrite['object']): boolean =>
+  getFlowAnnotation(API, object, 'taken-by') !== undefined;
 
 /** The gap that a write ends, if any. */
-export const boundaryOf = ({ previous, ...write }: Write): string | undefined =>
+export const boundaryOf = ({ previous, ...write }: InterceptedWrite): string | undefined =>
   previous && Object.keys(WRITES).find((name) => WRITES[name]?.({ ...write, previous }));
 
 const places = oceanbase.definitions.flatMap(({ kind, tasks }) =>
@@ -46,7 +47,7 @@ export const TERMINATED_AT = 'after OBZone: create new observer';
  * result, so the task runs again. A worker that is frozen before a task resumes alongside the attempt that replaced its
  * own.
  */
-export function blowAt(boundary: string): Blow {
+export function faultAtBoundary(boundary: string): ProcessFault {
   if (boundary in WRITES) return { signal: 'SIGKILL', victim: 'operatorBridge' };
   return { signal: boundary.startsWith('after') ? 'SIGKILL' : 'SIGSTOP', victim: 'operatorWorker' };
 }

@@ -4,14 +4,14 @@ import { OBCluster, OBServer, OBZone } from '../../../components/task-flow/ocean
 import { OBTenant, OBTenantOperation } from '../../../components/task-flow/oceanbase/kinds/tenant.js';
 import {
   createCluster,
-  createPair,
-  ended,
+  createTenantPair,
+  waitForOperation,
   poolsOf,
-  rolesOf,
+  readTenantRoles,
   topologyOf,
 } from '../../../scripts/task-flow/oceanbase.js';
-import type { Space } from '../../../scripts/task-flow/space.js';
-import { audit, compare, insisting } from './audit.js';
+import type { OperatorTestNamespace } from '../../../scripts/task-flow/space.js';
+import { auditFlowEffects, findMismatch, retrySimulatorCall } from './audit.js';
 
 /** How many times each statement takes effect in one run of the scenario. */
 const EFFECTS = {
@@ -29,50 +29,60 @@ const EFFECTS = {
 };
 
 /** @returns the violations */
-export async function journey(space: Space): Promise<string[]> {
-  const { stand, namespace } = space;
+export async function lifecycleScenario(testNamespace: OperatorTestNamespace): Promise<string[]> {
+  const { environment, namespace } = testNamespace;
   const violations: string[] = [];
-  const check = (...args: Parameters<typeof compare>): number => violations.push(...compare(...args));
+  const check = (...args: Parameters<typeof findMismatch>): number =>
+    violations.push(...findMismatch(...args));
   const serversOf = async (cluster: string): Promise<number> =>
     Object.keys(
-      (await insisting(() => stand.simulator.clusters(`${namespace}/${cluster}`)))[0]?.servers ?? {},
+      (await retrySimulatorCall(() => environment.simulator.clusters(`${namespace}/${cluster}`)))[0]
+        ?.servers ?? {},
     ).length;
-  for (const name of ['east', 'west']) await createCluster(space, name);
-  const pair = await createPair(space, 'shop');
+  for (const name of ['east', 'west']) await createCluster(testNamespace, name);
+  const pair = await createTenantPair(testNamespace, 'shop');
 
   async function zones(): Promise<void> {
     for (const topology of [topologyOf(1, 1), topologyOf(1)]) {
-      await space.patch(OBCluster, 'east', { spec: { topology } });
-      await space.ready(OBCluster, 'east');
+      await testNamespace.patch(OBCluster, 'east', { spec: { topology } });
+      await testNamespace.ready(OBCluster, 'east');
       check('servers of a cluster whose status is running', await serversOf('east'), topology.length);
     }
   }
   async function lostPod(): Promise<void> {
     const name =
-      (await space.list(OBServer)).find(({ spec }) => spec.clusterName === 'west')?.metadata.name ?? '';
-    await space.remove(Pod, name);
-    await space.gone(OBServer, name);
-    await space.ready(OBZone, 'west-1-zone1');
+      (await testNamespace.list(OBServer)).find(({ spec }) => spec.clusterName === 'west')?.metadata.name ??
+      '';
+    await testNamespace.remove(Pod, name);
+    await testNamespace.gone(OBServer, name);
+    await testNamespace.ready(OBZone, 'west-1-zone1');
     check('servers after a replacement', await serversOf('west'), 1);
   }
   async function tenants(): Promise<void> {
-    await space.patch(OBTenant, pair.primaryTenant, { spec: { pools: poolsOf(2) } });
-    await space.ready(OBTenant, pair.primaryTenant);
-    await space.create(OBTenantOperation, 'switch', { spec: { type: 'SWITCHOVER', switchover: pair } });
+    await testNamespace.patch(OBTenant, pair.primaryTenant, { spec: { pools: poolsOf(2) } });
+    await testNamespace.ready(OBTenant, pair.primaryTenant);
+    await testNamespace.create(OBTenantOperation, 'switch', {
+      spec: { type: 'SWITCHOVER', switchover: pair },
+    });
     check(
       'the switchover',
-      (await ended(space, 'switch')).filter((status) => !['STARTING', 'RUNNING'].includes(status)),
+      (await waitForOperation(testNamespace, 'switch')).filter(
+        (status) => !['STARTING', 'RUNNING'].includes(status),
+      ),
       ['SUCCESSFUL'],
     );
-    check('roles', await insisting(() => rolesOf(space, pair)), ['STANDBY', 'PRIMARY']);
-    await space.remove(OBTenant, pair.primaryTenant);
-    await space.gone(OBTenant, pair.primaryTenant);
+    check('roles', await retrySimulatorCall(() => readTenantRoles(testNamespace, pair)), [
+      'STANDBY',
+      'PRIMARY',
+    ]);
+    await testNamespace.remove(OBTenant, pair.primaryTenant);
+    await testNamespace.gone(OBTenant, pair.primaryTenant);
   }
   await Promise.all([zones(), lostPod(), tenants()]);
 
-  violations.push(...(await audit(space, { effects: EFFECTS, servers: 4 })));
-  for (const name of ['east', 'west']) await space.remove(OBCluster, name);
-  await space.remove(OBTenant, pair.standbyTenant);
-  await space.gone(OBTenant, pair.standbyTenant);
+  violations.push(...(await auditFlowEffects(testNamespace, { effects: EFFECTS, servers: 4 })));
+  for (const name of ['east', 'west']) await testNamespace.remove(OBCluster, name);
+  await testNamespace.remove(OBTenant, pair.standbyTenant);
+  await testNamespace.gone(OBTenant, pair.standbyTenant);
   return violations;
 }

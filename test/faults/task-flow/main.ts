@@ -1,17 +1,17 @@
 /** `npm run faults -- flow`. */
 import { parseArgs } from 'node:util';
-import { strikeAtBoundaries } from './at-boundaries.js';
-import { strikeAtStatements } from './at-statements.js';
-import { VICTIMS } from './blows.js';
+import { injectFaultsAtBoundaries } from './at-boundaries.js';
+import { injectFaultsAtStatements } from './at-statements.js';
+import { FLOW_VICTIMS } from './blows.js';
 import { BOUNDARIES } from './boundaries.js';
 import { print } from './session.js';
-import type { Outcome } from './session.js';
+import type { FaultSessionResult } from './session.js';
 
 const HELP = `Runs cluster and tenant lifecycles while components are killed and frozen.\nEach kill or freeze (a "strike") counts as one fault for each flow that it hits.
 
   --at statements,boundaries   sessions to run (both)
 
-At statements: ${VICTIMS.join(', ')} in turn.
+At statements: ${FLOW_VICTIMS.join(', ')} in turn.
 Each strike also injects a lost response, 500 errors and conflicts; every third also delays effects.
 
   --faults N     minimum number of faults (300)
@@ -25,7 +25,7 @@ The bridge is killed during its writes.
   --only REGEXP  only the boundaries whose names match, such as "after OBZone" (all)`;
 
 /** @returns the exit code: 1 for a violation, 2 for invalid arguments, 3 if no fault hit a flow */
-export async function strikeFlows(args: string[]): Promise<number> {
+export async function injectFlowFaults(args: string[]): Promise<number> {
   const { values } = parseArgs({
     args,
     options: {
@@ -51,14 +51,16 @@ export async function strikeFlows(args: string[]): Promise<number> {
   };
   for (const name of sessions) {
     const code = report(
-      await (name === 'statements' ? strikeAtStatements(sizes) : strikeAtBoundaries(new RegExp(values.only))),
+      await (name === 'statements'
+        ? injectFaultsAtStatements(sizes)
+        : injectFaultsAtBoundaries(new RegExp(values.only))),
     );
     if (code !== 0) return code;
   }
   return 0;
 }
 
-function report({ strikes, struck, violations }: Outcome): number {
+function report({ strikes, struck, violations }: FaultSessionResult): number {
   const places = new Set(struck.toSorted());
   for (const place of places)
     print(`${String(struck.filter((one) => one === place).length).padStart(5)}  ${place}`);

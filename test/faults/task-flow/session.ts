@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { oceanbaseOperator } from '../../../local/operator.js';
 import type { ChildCommand } from '../../../local/options.js';
 import oceanbase from '../../../components/task-flow/oceanbase/operator.js';
-import { Space } from '../../../scripts/task-flow/space.js';
-import { openStand } from '../../../scripts/task-flow/stand.js';
-import type { Stand } from '../../../scripts/task-flow/stand.js';
-import { makeRoot, removeRoot } from '../../support/leftovers.js';
+import { OperatorTestNamespace } from '../../../scripts/task-flow/space.js';
+import { startOperatorTestEnvironment } from '../../../scripts/task-flow/stand.js';
+import type { OperatorTestEnvironment } from '../../../scripts/task-flow/stand.js';
+import { createTestRoot, removeTestRoot } from '../../support/leftovers.js';
 
 /**
  * A statement lost by a killed database is awaited for 45 s. The switchover timeout is long so that repeated faults do
@@ -14,7 +14,7 @@ import { makeRoot, removeRoot } from '../../support/leftovers.js';
  */
 const TIMES = { OCEANBASE_STATEMENT_SECONDS: '45', OCEANBASE_SWITCH_SECONDS: '900' };
 
-export interface Outcome {
+export interface FaultSessionResult {
   strikes: number;
   /** The position of each flow that a fault hit. */
   struck: string[];
@@ -27,28 +27,28 @@ export const print = (line: string): void => void process.stdout.write(`${line}\
  * Runs a session in a test environment that keeps its data on disk.
  * @param overrides changes to the operator's command
  */
-export async function onStand(
-  program: Partial<ChildCommand>,
-  session: (stand: Stand) => Promise<Outcome>,
-): Promise<Outcome> {
-  const root = await makeRoot();
+export async function runFaultSession(
+  overrides: Partial<ChildCommand>,
+  session: (environment: OperatorTestEnvironment) => Promise<FaultSessionResult>,
+): Promise<FaultSessionResult> {
+  const root = await createTestRoot();
   const operator = await oceanbaseOperator();
   try {
-    const stand = await openStand(oceanbase, {
+    const environment = await startOperatorTestEnvironment(oceanbase, {
       dataDir: join(root, 'data'),
       ephemeral: false,
       operator: {
         ...operator,
-        program: { ...operator.program, ...program, env: { ...TIMES, ...program.env } },
+        program: { ...operator.program, ...overrides, env: { ...TIMES, ...overrides.env } },
       },
     });
     try {
-      return await session(stand);
+      return await session(environment);
     } finally {
-      await stand.close();
+      await environment.close();
     }
   } finally {
-    await removeRoot(root);
+    await removeTestRoot(root);
   }
 }
 
@@ -56,9 +56,14 @@ export async function onStand(
  * Runs a scenario in a new namespace.
  * @returns the violations, or the error if the scenario did not finish
  */
-export const travel = (stand: Stand, journey: (space: Space) => Promise<string[]>): Promise<string[]> =>
-  Space.open(stand)
-    .then(async (space) =>
-      (await journey(space)).map((violation) => `${journey.name} in ${space.namespace}: ${violation}`),
+export const runFlowScenario = (
+  environment: OperatorTestEnvironment,
+  scenario: (testNamespace: OperatorTestNamespace) => Promise<string[]>,
+): Promise<string[]> =>
+  OperatorTestNamespace.open(environment)
+    .then(async (testNamespace) =>
+      (await scenario(testNamespace)).map(
+        (violation) => `${scenario.name} in ${testNamespace.namespace}: ${violation}`,
+      ),
     )
     .catch((error: unknown) => [String(error)]);

@@ -60,17 +60,17 @@ const WITH_ENGINE: readonly Moment[] = ['applying', 'half-applied'];
 /** Returns every cell in which a fault can be injected. */
 export function allCells(): Cell[] {
   return MOMENTS.flatMap((moment) =>
-    VICTIMS.filter((victim) => isThere(moment, victim)).flatMap((victim) =>
+    VICTIMS.filter((victim) => isVictimRunning(moment, victim)).flatMap((victim) =>
       (['at once', 'a moment later'] as const).map((side) => ({ moment, victim, side })),
     ),
   );
 }
 
-function isThere(moment: Moment, victim: Victim): boolean {
+function isVictimRunning(moment: Moment, victim: Victim): boolean {
   if (victim === 'runner') return WITH_RUNNER.includes(moment);
   if (victim === 'engine') return WITH_ENGINE.includes(moment);
   return true;
 }
 
 /** Formats a cell for reports. */
-export const nameOf = ({ moment, victim, side }: Cell): string => `${moment}×${victim}, ${side}`;
+export const formatCell = ({ moment, victim, side }: Cell): string => `${moment}×${victim}, ${side}`;

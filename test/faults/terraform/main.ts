@@ -2,26 +2,33 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { group, optional, setting } from '../../../runtime/options/option.js';
-import type { Program } from '../../../runtime/options/option.js';
+import type { ComponentDefinition } from '../../../runtime/options/option.js';
 import { readOptions } from '../../../runtime/options/read-options.js';
 import { count, oneOf, path } from '../../../runtime/options/types.js';
-import { makeRoot, removeLeftovers } from '../../support/leftovers.js';
-import { openConsole } from '../console.js';
+import { createTestRoot, removeLeftovers } from '../../support/leftovers.js';
+import { openSessionConsole } from '../console.js';
 import { markdownTable } from '../markdown-table.js';
 import { MOMENTS, VICTIMS } from './cells.js';
 import { runTerraformSession, type TerraformOutcome } from './session.js';
 
 const OPTIONS = group('Faults', {
-  seed: setting(count({ min: 0 }), '1', { means: 'random seed; the same seed injects the same faults' }),
-  faults: setting(count({ min: 1 }), '200', { means: 'total number of faults' }),
-  only: optional(oneOf(...MOMENTS), { means: 'inject faults only at this moment', otherwise: 'all' }),
-  journeys: setting(count(), '4', { means: 'number of concurrent workspaces' }),
-  seconds: setting(count(), '3600', { means: 'stop injecting faults after this many seconds' }),
-  store: setting(oneOf('postgres', 'files'), 'postgres', { means: 'where drover-server stores states' }),
-  'data-dir': optional(path, { means: 'data directory for the session', otherwise: 'a temporary directory' }),
+  seed: setting(count({ min: 0 }), '1', {
+    description: 'random seed; the same seed injects the same faults',
+  }),
+  faults: setting(count({ min: 1 }), '200', { description: 'total number of faults' }),
+  only: optional(oneOf(...MOMENTS), { description: 'inject faults only at this moment', otherwise: 'all' }),
+  journeys: setting(count(), '4', { description: 'number of concurrent workspaces' }),
+  seconds: setting(count(), '3600', { description: 'stop injecting faults after this many seconds' }),
+  store: setting(oneOf('postgres', 'files'), 'postgres', {
+    description: 'where drover-server stores states',
+  }),
+  'data-dir': optional(path, {
+    description: 'data directory for the session',
+    otherwise: 'a temporary directory',
+  }),
 });
 
-const FAULTS: Program<typeof OPTIONS> = {
+const FAULTS: ComponentDefinition<typeof OPTIONS> = {
   name: 'faults terraform',
   summary: `Kills components during Terraform runs and checks that no state is lost and no plan creates a resource twice.
 Moments: ${MOMENTS.join(', ')}.
@@ -31,34 +38,34 @@ Killed: ${VICTIMS.join(', ')}.`,
 };
 
 /** @returns the exit code */
-export async function strikeTerraform(argv: readonly string[]): Promise<number> {
+export async function injectTerraformFaults(argv: readonly string[]): Promise<number> {
   const read = readOptions(FAULTS, argv, process.env);
   if (read.kind !== 'values') {
     process.stdout.write(read.kind === 'help' ? read.text : `${read.problems.join('\n')}\ntry --help\n`);
     return read.kind === 'help' ? 0 : 2;
   }
-  const { begun, log, signal } = openConsole();
+  const { begun, log, signal } = openSessionConsole();
   await removeLeftovers();
-  const root = await makeRoot();
+  const root = await createTestRoot();
   const { 'data-dir': given, ...rest } = read.values;
   const dataDir = given ?? join(root, 'data');
   await mkdir(dataDir, { recursive: true });
   try {
     const outcome = await runTerraformSession({ ...rest, dataDir }, log, signal);
-    process.stdout.write(reportOf(outcome, (Date.now() - begun) / 1000, rest.seed));
-    return outcome.violations.length > 0 ? 1 : outcome.struck.length === 0 ? 3 : 0;
+    process.stdout.write(formatReport(outcome, (Date.now() - begun) / 1000, rest.seed));
+    return outcome.violations.length > 0 ? 1 : outcome.injected.length === 0 ? 3 : 0;
   } finally {
     for (const folder of [dataDir, root]) await rm(folder, { recursive: true, force: true });
   }
 }
 
-function reportOf(
-  { struck, missed, violations, ends }: TerraformOutcome,
+function formatReport(
+  { injected, missed, violations, ends }: TerraformOutcome,
   seconds: number,
   seed: number,
 ): string {
   const cell = (moment: string, victim: string): string => {
-    const here = struck.filter(({ cell: at }) => at.moment === moment && at.victim === victim);
+    const here = injected.filter(({ cell: at }) => at.moment === moment && at.victim === victim);
     const first = here.filter(({ cell: { side } }) => side === 'at once').length;
     return here.length === 0 ? '–' : `${first}+${here.length - first}`;
   };
@@ -77,7 +84,7 @@ function reportOf(
       .join(', ')}`,
     ...(missed.length > 0 ? [`${missed.length} faults were not injected`] : []),
     ...violations.map((violation) => `VIOLATION ${violation}`),
-    `${struck.length} faults injected into ${total} runs in ${Math.round(seconds)} s: ${violations.length} violations (seed ${seed})`,
+    `${injected.length} faults injected into ${total} runs in ${Math.round(seconds)} s: ${violations.length} violations (seed ${seed})`,
     '',
   ].join('\n');
 }

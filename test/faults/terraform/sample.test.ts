@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { strikeTerraform } from './main.js';
+import { injectTerraformFaults } from './main.js';
 
 it(
   '30 seconds of kills lose no state and create no resource twice [T18.2]',
   { tags: ['faults'], timeout: 600_000 },
   async () => {
-    expect(await strikeTerraform('--seconds 30 --journeys 2 --store files'.split(' '))).toBe(0);
+    expect(await injectTerraformFaults('--seconds 30 --journeys 2 --store files'.split(' '))).toBe(0);
   },
 );

@@ -10,10 +10,18 @@ import { createInformer } from '../../../kube/informer.js';
 import { createRandom } from '../random.js';
 import { allCells, type Cell, type Moment } from './cells.js';
 import { startGate } from './gate.js';
-import { begin, IAC_API, insist, isOver, NAMESPACE, takeRun, type Journey } from './journey.js';
+import {
+  createScenarioWorkspace,
+  IAC_API,
+  retryTransient,
+  isRunFinished,
+  NAMESPACE,
+  runRevision,
+  type WorkspaceScenario,
+} from './journey.js';
 import { KEYS, readLedger } from './ledger.js';
-import { openSite, type Site } from './site.js';
-import { createStriker, type Struck } from './striker.js';
+import { startTerraformFaultEnv, type TerraformFaultEnv } from './site.js';
+import { createTerraformFaultInjector, type InjectedTerraformFault } from './striker.js';
 
 /** Session options. */
 export interface TerraformSession {
@@ -30,7 +38,7 @@ export interface TerraformSession {
 }
 
 export interface TerraformOutcome {
-  struck: readonly Struck[];
+  injected: readonly InjectedTerraformFault[];
   missed: readonly Cell[];
   violations: string[];
   /** Number of runs by final phase and reason. */
@@ -43,15 +51,15 @@ export async function runTerraformSession(
   abort: AbortSignal,
 ): Promise<TerraformOutcome> {
   const random = createRandom(session.seed);
-  const site = await openSite(session);
+  const env = await startTerraformFaultEnv(session);
   const stop = new AbortController();
   const violations: string[] = [];
   try {
-    await insist(() =>
-      site.kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } }),
+    await retryTransient(() =>
+      env.kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } }),
     ).catch(() => undefined);
     const informer = createInformer<TerraformRun & { metadata: { name: string } }>({
-      kube: site.kube,
+      kube: env.kube,
       apiVersion: IAC_API,
       kind: 'TerraformRun',
     });
@@ -60,22 +68,22 @@ export async function runTerraformSession(
     const every = Array.from({ length: Math.ceil(session.faults / cells.length) }, () =>
       random.shuffle(cells),
     ).flat();
-    const striker = createStriker({
-      site,
+    const injector = createTerraformFaultInjector({
+      env,
       random,
       log,
       runs: () => informer.list(),
       cells: every.slice(0, session.faults),
     });
-    const peace = new AbortController();
-    setTimeout(() => peace.abort(), session.seconds * 1000).unref();
-    stop.signal.addEventListener('abort', () => peace.abort());
-    const striking = striker.run(peace.signal);
-    const isOpen = (): boolean =>
-      striker.pending.length > 0 && !peace.signal.aborted && !abort.aborted && violations.length === 0;
+    const stopFaults = new AbortController();
+    setTimeout(() => stopFaults.abort(), session.seconds * 1000).unref();
+    stop.signal.addEventListener('abort', () => stopFaults.abort());
+    const injecting = injector.run(stopFaults.signal);
+    const shouldContinue = (): boolean =>
+      injector.pending.length > 0 && !stopFaults.signal.aborted && !abort.aborted && violations.length === 0;
     await mkdir(join(session.dataDir, 'ledgers'), { recursive: true });
     const gate = await startGate(stop.signal);
-    const journeys = Array.from({ length: session.journeys }, (_, n): Journey => ({
+    const scenarios = Array.from({ length: session.journeys }, (_, n): WorkspaceScenario => ({
       workspace: `way-${n}`,
       ledger: join(session.dataDir, 'ledgers', `way-${n}`),
       gate,
@@ -83,40 +91,44 @@ export async function runTerraformSession(
       ended: [],
     }));
     await Promise.all(
-      journeys.map((journey) =>
-        travel(site, journey, isOpen).catch((error: unknown) => {
-          violations.push(`${journey.workspace}: ${errorMessage(error)}`);
+      scenarios.map((scenario) =>
+        runScenario(env, scenario, shouldContinue).catch((error: unknown) => {
+          violations.push(`${scenario.workspace}: ${errorMessage(error)}`);
         }),
       ),
     );
     stop.abort();
-    await striking;
-    await site.heal();
-    for (const journey of journeys) violations.push(...(await judge(site, journey)));
-    violations.push(...(await leftProcesses(site)));
+    await injecting;
+    await env.heal();
+    for (const scenario of scenarios) violations.push(...(await checkInvariants(env, scenario)));
+    violations.push(...(await findLeftoverRunners(env)));
     const ends: Record<string, number> = {};
-    for (const { phase, reason } of journeys.flatMap(({ ended }) => ended)) {
+    for (const { phase, reason } of scenarios.flatMap(({ ended }) => ended)) {
       const name = reason === '' ? phase : `${phase} ${reason}`;
       ends[name] = (ends[name] ?? 0) + 1;
     }
-    return { struck: striker.struck, missed: striker.pending, violations, ends };
+    return { injected: injector.injected, missed: injector.pending, violations, ends };
   } finally {
     stop.abort();
-    await site.close();
+    await env.close();
   }
 }
 
 /** Starts one run after another while faults are injected, then a final run without faults, which must succeed. */
-async function travel(site: Site, journey: Journey, isOpen: () => boolean): Promise<void> {
-  await begin(site.kube, journey);
+async function runScenario(
+  env: TerraformFaultEnv,
+  scenario: WorkspaceScenario,
+  shouldContinue: () => boolean,
+): Promise<void> {
+  await createScenarioWorkspace(env.kube, scenario);
   let round = 0;
-  while (isOpen()) {
+  while (shouldContinue()) {
     round += 1;
-    await takeRun(site.kube, journey, `r${round}`);
+    await runRevision(env.kube, scenario, `r${round}`);
   }
-  for (let peaceful = 0; peaceful < 2; peaceful += 1) {
+  for (let attempt = 0; attempt < 2; attempt += 1) {
     round += 1;
-    const phase = await takeRun(site.kube, journey, `r${round}`);
+    const phase = await runRevision(env.kube, scenario, `r${round}`);
     // The last fault may still have hit the first attempt.
     if (phase === 'applied') return;
     await sleep(2000);
@@ -125,15 +137,18 @@ async function travel(site: Site, journey: Journey, isOpen: () => boolean): Prom
 }
 
 /** Checks a workspace's invariants at the end of the session. */
-async function judge(site: Site, { workspace, ledger, isApproved, ended }: Journey): Promise<string[]> {
+async function checkInvariants(
+  env: TerraformFaultEnv,
+  { workspace, ledger, isApproved, ended }: WorkspaceScenario,
+): Promise<string[]> {
   const violations: string[] = [];
   const { creations, twice } = await readLedger(ledger);
   for (const name of twice) violations.push(`${workspace}: created twice under one plan: ${name}`);
-  const runs = await insist(() =>
-    site.kube.list<TerraformRun>({ apiVersion: IAC_API, kind: 'TerraformRun' }, { namespace: NAMESPACE }),
+  const runs = await retryTransient(() =>
+    env.kube.list<TerraformRun>({ apiVersion: IAC_API, kind: 'TerraformRun' }, { namespace: NAMESPACE }),
   );
   const own = runs.items.filter(({ spec }) => spec.workspaceRef.name === workspace);
-  for (const run of own) if (!isOver(run)) violations.push(`${run.metadata.name} never ended`);
+  for (const run of own) if (!isRunFinished(run)) violations.push(`${run.metadata.name} never ended`);
   // A resource that another plan created again, without its being reported as in doubt, was lost from the state.
   const doubted = new Set(
     own.flatMap(({ metadata, status }) => {
@@ -160,16 +175,16 @@ async function judge(site: Site, { workspace, ledger, isApproved, ended }: Journ
     if (run.status?.phase === 'applied' && passed?.length !== 3)
       violations.push(`${run.metadata.name} was applied without passing its run tasks`);
   }
-  violations.push(...(await judgeState(site, workspace, ended.length)));
+  violations.push(...(await checkState(env, workspace, ended.length)));
   return violations;
 }
 
-async function judgeState(site: Site, workspace: string, runs: number): Promise<string[]> {
+async function checkState(env: TerraformFaultEnv, workspace: string, runs: number): Promise<string[]> {
   const key = { apiVersion: IAC_API, kind: 'Workspace', namespace: NAMESPACE, name: workspace };
-  const object = await insist(() => site.kube.get<Workspace>(key));
+  const object = await retryTransient(() => env.kube.get<Workspace>(key));
   const uid = object?.metadata.uid ?? '';
-  const answer = await fetch(new URL(`${STATES_PATH}/${uid}/slot`, site.server.url), {
-    headers: { authorization: `Bearer ${site.server.token}` },
+  const answer = await fetch(new URL(`${STATES_PATH}/${uid}/slot`, env.server.url), {
+    headers: { authorization: `Bearer ${env.server.token}` },
   });
   const slot = (await answer.json()) as { held?: { kind: string }; state?: { resourceCount: number } };
   const violations: string[] = [];
@@ -182,8 +197,8 @@ async function judgeState(site: Site, workspace: string, runs: number): Promise<
   return violations;
 }
 
-async function leftProcesses(site: Site): Promise<string[]> {
-  const operations = await site.operations();
+async function findLeftoverRunners(env: TerraformFaultEnv): Promise<string[]> {
+  const operations = await env.operations();
   return operations
     .filter(({ runner, hasResult }) => runner !== undefined && !hasResult && isAlive(runner))
     .map(({ id }) => `operation ${id} still has its runner`);

@@ -7,12 +7,12 @@ import type { KubeClient } from '../../../kube/client.js';
 import { createKubeClient } from '../../../kube/kubeconfig-client.js';
 import { down, up } from '../../../local/index.js';
 import { dataPaths } from '../../../local/paths.js';
-import { isAlive, readState } from '../../../local/state.js';
+import { isRecordedProcessAlive, readState } from '../../../local/state.js';
 import { startPostgres } from '../../terraform/support/own-postgres.js';
 import type { Victim } from './cells.js';
 
 /** An operation's progress, as read from its directory. */
-export interface OperationSeen {
+export interface ObservedOperation {
   id: string;
   runner?: number;
   engine?: number;
@@ -21,11 +21,11 @@ export interface OperationSeen {
   hasResult: boolean;
 }
 
-export interface Site {
+export interface TerraformFaultEnv {
   kube: KubeClient;
   server: { url: string; token: string };
   /** Lists the operations in the work directory. */
-  operations(): Promise<OperationSeen[]>;
+  operations(): Promise<ObservedOperation[]>;
   /**
    * Kills a component.
    * @returns false if it is not currently running
@@ -45,18 +45,18 @@ const BRIDGE_ENV = {
 };
 
 /** PostgreSQL can restart only after the killed server's sessions have ended. */
-const STORE_AWAY_MS = 1500;
+const STORE_DOWNTIME_MS = 1500;
 
-export async function openSite({
+export async function startTerraformFaultEnv({
   dataDir,
   store,
 }: {
   dataDir: string;
   store: 'files' | 'postgres';
-}): Promise<Site> {
+}): Promise<TerraformFaultEnv> {
   const postgres = store === 'postgres' ? await startPostgres() : undefined;
   const database = postgres && { DROVER_STORE_URL: await postgres.database() };
-  const program = (name: string, env: Record<string, string> = {}) => ({
+  const component = (name: string, env: Record<string, string> = {}) => ({
     command: process.execPath,
     args: [`dist/programs/${name}.js`],
     env,
@@ -65,9 +65,9 @@ export async function openSite({
     up({
       dataDir,
       crdDir: 'deploy/crds',
-      bridge: program('crd-bridge', BRIDGE_ENV),
-      worker: program('worker'),
-      server: program('drover-server', database),
+      bridge: component('crd-bridge', BRIDGE_ENV),
+      worker: component('worker'),
+      server: component('drover-server', database),
       progress: () => undefined,
     });
   const { kubeconfig, endpoints } = await start();
@@ -83,13 +83,13 @@ export async function openSite({
     async kill(victim) {
       if (victim === 'store' && postgres !== undefined) {
         await postgres.kill();
-        healing = healing.then(() => sleep(STORE_AWAY_MS)).then(postgres.start);
+        healing = healing.then(() => sleep(STORE_DOWNTIME_MS)).then(postgres.start);
         return true;
       }
       const record = (await readState(paths.state))?.processes[victim === 'store' ? 'server' : victim];
       if (record === undefined || !kill(record.pid)) return false;
       // Wait for the process to exit, or the restart would find it still running.
-      while (await isAlive(record)) await sleep(20);
+      while (await isRecordedProcessAlive(record)) await sleep(20);
       return true;
     },
     async heal() {
@@ -118,7 +118,7 @@ export function kill(pid: number): boolean {
   }
 }
 
-async function operationsIn(root: string): Promise<OperationSeen[]> {
+async function operationsIn(root: string): Promise<ObservedOperation[]> {
   const ids = await namesIn(root);
   return Promise.all(
     ids.map(async (id) => {

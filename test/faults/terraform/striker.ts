@@ -6,43 +6,43 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { TASK_STAGES } from '../../../api/terraform/schema/common.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Random } from '../random.js';
-import { nameOf, type Cell, type Moment } from './cells.js';
-import { isOver } from './journey.js';
-import { kill, type OperationSeen, type Site } from './site.js';
+import { formatCell, type Cell, type Moment } from './cells.js';
+import { isRunFinished } from './journey.js';
+import { kill, type ObservedOperation, type TerraformFaultEnv } from './site.js';
 
-export interface Struck {
+export interface InjectedTerraformFault {
   cell: Cell;
   run: string;
 }
 
 /** Injects faults until the signal aborts. */
-export interface Striker {
-  readonly struck: readonly Struck[];
+export interface TerraformFaultInjector {
+  readonly injected: readonly InjectedTerraformFault[];
   readonly pending: readonly Cell[];
   run(signal: AbortSignal): Promise<void>;
 }
 
-const LOOK_MS = 30;
+const POLL_MS = 30;
 /** Roughly how long it takes for a step to be reported to other components. */
 const MOMENT_LATER_MS = 250;
 /** Pause between faults, so that the effects of one are observed before the next. */
-const REST_MS = 500;
+const PAUSE_MS = 500;
 
 /** @param options.cells in order of preference; each is injected once */
-export function createStriker(options: {
-  site: Site;
+export function createTerraformFaultInjector(options: {
+  env: TerraformFaultEnv;
   runs: () => readonly TerraformRun[];
   cells: readonly Cell[];
   random: Random;
   log: (line: string) => void;
-}): Striker {
-  const { site, runs, random, log } = options;
+}): TerraformFaultInjector {
+  const { env, runs, random, log } = options;
   const pending = [...options.cells];
-  const struck: Struck[] = [];
+  const injected: InjectedTerraformFault[] = [];
   const seen = new Set<string>();
 
   /** Returns the moments that a run has reached since the last poll. */
-  function news(run: TerraformRun, operations: readonly OperationSeen[]): Moment[] {
+  function newMoments(run: TerraformRun, operations: readonly ObservedOperation[]): Moment[] {
     const uid = run.metadata.uid ?? '';
     return momentsOf(run, operations).filter((moment) => {
       const name = `${uid} ${moment}`;
@@ -52,14 +52,14 @@ export function createStriker(options: {
     });
   }
 
-  async function strike(
+  async function injectFault(
     cell: Cell,
     run: TerraformRun,
-    operations: readonly OperationSeen[],
+    operations: readonly ObservedOperation[],
   ): Promise<boolean> {
     if (cell.side === 'a moment later') await sleep(random.int(MOMENT_LATER_MS));
     const { victim } = cell;
-    if (victim !== 'runner' && victim !== 'engine') return site.kill(victim);
+    if (victim !== 'runner' && victim !== 'engine') return env.kill(victim);
     const uid = run.metadata.uid ?? '';
     const alive = operations.filter(({ id, hasResult }) => id.startsWith(uid) && !hasResult).at(-1);
     const pid = alive?.[victim];
@@ -67,31 +67,33 @@ export function createStriker(options: {
   }
 
   return {
-    struck,
+    injected,
     pending,
     async run(signal) {
       while (!signal.aborted && pending.length > 0) {
-        await sleep(LOOK_MS);
-        const operations = await site.operations();
-        const reached = runs().flatMap((run) => news(run, operations).map((moment) => ({ run, moment })));
+        await sleep(POLL_MS);
+        const operations = await env.operations();
+        const reached = runs().flatMap((run) =>
+          newMoments(run, operations).map((moment) => ({ run, moment })),
+        );
         const hit = reached
           .map(({ run, moment }) => ({ run, index: pending.findIndex((cell) => cell.moment === moment) }))
           .find(({ index }) => index >= 0);
         if (hit === undefined) continue;
         const [cell] = pending.splice(hit.index, 1) as [Cell];
-        if (await strike(cell, hit.run, operations)) {
-          struck.push({ cell, run: hit.run.metadata.name });
-          log(`injected ${nameOf(cell)} into ${hit.run.metadata.name}; ${pending.length} remaining`);
-          await site.heal().catch((error: unknown) => log(`restart failed: ${String(error)}`));
-          await sleep(REST_MS);
+        if (await injectFault(cell, hit.run, operations)) {
+          injected.push({ cell, run: hit.run.metadata.name });
+          log(`injected ${formatCell(cell)} into ${hit.run.metadata.name}; ${pending.length} remaining`);
+          await env.heal().catch((error: unknown) => log(`restart failed: ${String(error)}`));
+          await sleep(PAUSE_MS);
         } else pending.push(cell);
       }
     },
   };
 }
 
-function momentsOf(run: TerraformRun, operations: readonly OperationSeen[]): Moment[] {
-  if (isOver(run)) return [];
+function momentsOf(run: TerraformRun, operations: readonly ObservedOperation[]): Moment[] {
+  if (isRunFinished(run)) return [];
   const uid = run.metadata.uid ?? '';
   const { phase = '', stage = '' } = run.status ?? {};
   const plan = operations.find(({ id }) => id.startsWith(`${uid}-plan-`));
@@ -111,5 +113,5 @@ function momentsOf(run: TerraformRun, operations: readonly OperationSeen[]): Mom
     ['apply-result', apply?.hasResult === true],
     ['saving_state', stage === 'saving_state'],
   ];
-  return moments.flatMap(([moment, isThere]) => (isThere ? [moment] : []));
+  return moments.flatMap(([moment, isReached]) => (isReached ? [moment] : []));
 }

@@ -1,7 +1,7 @@
 /** Builds and runs images with buildah, which needs no container engine in this configuration. */
 import { chmod, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isAlive } from '../../../local/state.js';
+import { isRecordedProcessAlive } from '../../../local/state.js';
 import type { ProcessRecord } from '../../../local/state.js';
 import type { Launch } from '../../big/chart/programs.js';
 import { poll } from '../../support/poll.js';
@@ -95,7 +95,7 @@ async function preparePod({
  * itself would kill the entrypoint.
  */
 export async function terminatePod(buildah: ProcessRecord): Promise<void> {
-  if (!(await isAlive(buildah))) return;
+  if (!(await isRecordedProcessAlive(buildah))) return;
   const table = (await run('ps', ['-eo', 'pid=,ppid=,comm=']))
     .split('\n')
     .map((line) => line.trim().split(/\s+/));
@@ -107,7 +107,7 @@ export async function terminatePod(buildah: ProcessRecord): Promise<void> {
   if (tini === undefined) throw new Error(`buildah (process ${buildah.pid}) runs no tini`);
   process.kill(Number(tini), 'SIGTERM');
   await poll(
-    () => isAlive(buildah),
+    () => isRecordedProcessAlive(buildah),
     (alive) => !alive,
   );
 }

@@ -1,51 +1,62 @@
 /** The real gateway and event agents, connected by an in-memory broker into which a test can inject faults. */
-import { decodeEvent, encodeMessage, type EventFields } from '../../../api/migration/event-codecs.js';
+import {
+  decodeMigrationEvent,
+  encodeMigrationMessage,
+  type EventFields,
+} from '../../../api/migration/event-codecs.js';
 import type { EventProtocol } from '../../../api/migration/hub-link.js';
-import { leaseName, leaseOf, pairResource } from '../../../api/migration/lease.js';
-import type { Message, Role } from '../../../api/migration/messages.js';
+import { migrationLeaseName, buildMigrationLease, hubPairResource } from '../../../api/migration/lease.js';
+import type { MigrationMessage, HubRole } from '../../../api/migration/messages.js';
 import { HUB_ANNOTATIONS } from '../../../api/migration/names.js';
-import { takeEvent, type Fate, type Inbound } from '../../../components/migration/gateway/inbound.js';
-import { eventFor } from '../../../components/migration/gateway/outbound.js';
-import { createEventAgent, resyncEvent } from '../../../components/migration/hub-agent/events/event-agent.js';
+import {
+  routeInboundEvent,
+  type InboundEventOutcome,
+  type InboundEventDeps,
+} from '../../../components/migration/gateway/inbound.js';
+import { buildOrderEvent } from '../../../components/migration/gateway/outbound.js';
+import {
+  createEventAgent,
+  buildResyncEvent,
+} from '../../../components/migration/hub-agent/events/event-agent.js';
 import type { HubReport } from '../../../workflows/migration/contract-events.js';
 import { migrateByEvents } from '../../../workflows/migration/event-migrate.js';
-import type { Run } from '../../../workflows/migration/run.js';
-import { GLOBAL_SIGNER, HUBS, type World } from './world.js';
+import type { MigrationRunContext } from '../../../workflows/migration/run.js';
+import { GLOBAL_SIGNER, HUBS, type InMemoryHubs } from './world.js';
 
 type Send = (event: EventFields) => Promise<void>;
 
 export interface BrokerOptions {
   protocol?: EventProtocol;
   /** Returns the messages to deliver instead of this one. */
-  carry?: (message: Message) => Message[];
-  isAway?: () => boolean;
+  deliver?: (message: MigrationMessage) => MigrationMessage[];
+  isDown?: () => boolean;
   /** Makes the agents behave like Global Hub's. */
-  isOriginal?: boolean;
+  mimicsGlobalHub?: boolean;
 }
 
 /**
  * Global Hub's agent remembers one migration and never repeats a stage. On a repeated order, its source agent reports
  * success with no details, even while it is still working, and its target agent does not respond.
  */
-function withOriginalHabits(
+function withGlobalHubBehavior(
   create: (send: Send) => (event: EventFields) => void,
   send: Send,
 ): (event: EventFields) => void {
   let current: string | undefined;
-  const begun = new Set<string>();
+  const started = new Set<string>();
   const agent = create((event) => {
-    const said = decodeEvent(event);
-    if (said?.kind === 'report' && said.findings.errMessage !== undefined)
-      begun.delete(`${said.migrationId} ${said.stage}`);
+    const message = decodeMigrationEvent(event);
+    if (message?.kind === 'report' && message.findings.errMessage !== undefined)
+      started.delete(`${message.migrationId} ${message.stage}`);
     return send(event);
   });
   return (event) => {
-    const order = decodeEvent(event);
+    const order = decodeMigrationEvent(event);
     if (order?.kind !== 'order') return agent(event);
     const { migrationId, stage, role } = order;
     const answer = (errMessage?: string): void =>
       void send(
-        encodeMessage(
+        encodeMigrationMessage(
           {
             ...order,
             kind: 'report',
@@ -58,50 +69,50 @@ function withOriginalHabits(
       );
     if (current === undefined || stage === 'Validating') current = migrationId;
     if (current !== migrationId) return answer('another migration is expected');
-    if (stage !== 'Rollbacking' && begun.has(`${migrationId} ${stage}`))
+    if (stage !== 'Rollbacking' && started.has(`${migrationId} ${stage}`))
       return role === 'source' ? answer() : undefined;
-    begun.add(`${migrationId} ${stage}`);
+    started.add(`${migrationId} ${stage}`);
     agent(event);
   };
 }
 
 export function createBroker(
-  world: World,
+  world: InMemoryHubs,
   {
     protocol = 'current',
-    carry = (message) => [message],
-    isAway = () => false,
-    isOriginal,
+    deliver = (message) => [message],
+    isDown = () => false,
+    mimicsGlobalHub,
   }: BrokerOptions = {},
 ) {
   const { clock } = world;
   const annotations = { [HUB_ANNOTATIONS.transport]: 'kafka', [HUB_ANNOTATIONS.protocol]: protocol };
   for (const name of Object.values(HUBS))
     world.global.edit('ManagedCluster', name, { metadata: { annotations } });
-  const sent: Message[] = [];
-  const fates: Fate[] = [];
+  const sent: MigrationMessage[] = [];
+  const fates: InboundEventOutcome[] = [];
   const reports: HubReport[] = [];
   const agents = new Map<unknown, (event: EventFields) => void>();
-  const inbound: Inbound = {
+  const inbound: InboundEventDeps = {
     kube: world.global.client(),
     namespace: 'system',
     signal: (_, report) => Promise.resolve(reports.push(report)),
     relay: (event) => Promise.resolve(agents.get(event.subject)?.(event)),
   };
   const send: Send = async (event) => {
-    const message = decodeEvent(event);
+    const message = decodeMigrationEvent(event);
     if (message === undefined) throw new TypeError(`not a message: ${JSON.stringify(event)}`);
-    if (isAway()) return;
+    if (isDown()) return;
     const id = String(sent.push(message));
-    for (const carried of carry(message)) {
-      const arriving = { ...encodeMessage(carried, protocol), id };
-      if (carried.kind === 'order') agents.get(carried.receiver)?.(arriving);
-      else fates.push(await takeEvent(inbound, arriving, message.sender));
+    for (const delivered of deliver(message)) {
+      const arriving = { ...encodeMigrationMessage(delivered, protocol), id };
+      if (delivered.kind === 'order') agents.get(delivered.receiver)?.(arriving);
+      else fates.push(await routeInboundEvent(inbound, arriving, message.sender));
     }
   };
-  const start = (role: Role): void => {
+  const start = (role: HubRole): void => {
     const create = (to: Send) => createEventAgent(world.agents[role], to);
-    agents.set(HUBS[role], isOriginal === true ? withOriginalHabits(create, send) : create(send));
+    agents.set(HUBS[role], mimicsGlobalHub === true ? withGlobalHubBehavior(create, send) : create(send));
   };
   start('source');
   start('target');
@@ -109,30 +120,30 @@ export function createBroker(
   return {
     sent,
     fates,
-    restart(role: Role): void {
+    restart(role: HubRole): void {
       start(role);
-      void send(resyncEvent(world.agents[role]));
+      void send(buildResyncEvent(world.agents[role]));
     },
-    decide: (epoch: Run) => {
+    decide: (epoch: MigrationRunContext) => {
       const run = epoch.input.voucher.value;
       reports.length = 0;
       world.global.remove({
         apiVersion: '',
         kind: 'Lease',
         namespace: 'system',
-        name: leaseName(pairResource(run)),
+        name: migrationLeaseName(hubPairResource(run)),
       });
-      world.global.create(leaseOf(pairResource(run), run, 'system'));
+      world.global.create(buildMigrationLease(hubPairResource(run), run, 'system'));
       return migrateByEvents(epoch, {
         reports,
         send:
           (dispatch) =>
           async ({ withinMs }) => {
-            if (!isAway())
+            if (!isDown())
               return {
                 ok: true,
                 value: await send(
-                  await eventFor(inbound, dispatch, { run, publicKeys: [GLOBAL_SIGNER.publicKey] }),
+                  await buildOrderEvent(inbound, dispatch, { run, publicKeys: [GLOBAL_SIGNER.publicKey] }),
                 ),
               };
             await clock.sleep(withinMs);

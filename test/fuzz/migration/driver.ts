@@ -4,31 +4,36 @@
  * arrives, however late.
  */
 import { GLOBAL_STEPS } from '../../../activities/migration/activities.js';
-import { linksOf } from '../../../api/migration/hub-link.js';
+import { readHubLinks } from '../../../api/migration/hub-link.js';
 import { MIGRATION } from '../../../api/migration/names.js';
 import type { MigrationSpec } from '../../../api/migration/schema.js';
-import type { ClusterResults, EndPhase } from '../../../api/migration/stages.js';
-import { stageTimes } from '../../../api/migration/validate.js';
-import { issueVoucher, specDigest, type Operation, type Voucher } from '../../../api/migration/voucher.js';
-import { performTask } from '../../../components/migration/hub-agent/tasks.js';
-import { carryOutBatch } from '../../../workflows/migration/batches.js';
-import type { Parties } from '../../../workflows/migration/contract-steps.js';
-import type { MigrationUpdate } from '../../../workflows/migration/contract.js';
-import { migrate } from '../../../workflows/migration/migrate.js';
+import type { ClusterResults, MigrationEndPhase } from '../../../api/migration/stages.js';
+import { stageTimeouts } from '../../../api/migration/validate.js';
 import {
-  callsOver,
-  CANCELLED,
-  type Answer,
-  type Bounds,
-  type RunPorts,
+  issueMigrationToken,
+  digestMigrationSpec,
+  type MigrationOperation,
+  type MigrationToken,
+} from '../../../api/migration/voucher.js';
+import { runHubTask } from '../../../components/migration/hub-agent/tasks.js';
+import { executeMigrationBatch } from '../../../workflows/migration/batches.js';
+import type { MigrationParties } from '../../../workflows/migration/contract-steps.js';
+import type { MigrationUpdate } from '../../../workflows/migration/contract.js';
+import { runMigrationEpoch } from '../../../workflows/migration/migrate.js';
+import {
+  createStepCalls,
+  MIGRATION_CANCELED,
+  type StepCallResult,
+  type StepCallOptions,
+  type MigrationRunPorts,
 } from '../../../workflows/migration/ports.js';
-import { openRun, type Run } from '../../../workflows/migration/run.js';
-import { audit } from '../../migration/support/audit.js';
-import type { Around } from './memory-api.js';
-import { GLOBAL_SIGNER, HUBS, type World } from './world.js';
+import { createMigrationRunContext, type MigrationRunContext } from '../../../workflows/migration/run.js';
+import { auditMigration } from '../../migration/support/audit.js';
+import type { RequestInterceptor } from './memory-api.js';
+import { GLOBAL_SIGNER, HUBS, type InMemoryHubs } from './world.js';
 
 export interface Attempt {
-  party: keyof Parties;
+  party: keyof MigrationParties;
   step: string;
   input: object;
   signal?: AbortSignal;
@@ -39,41 +44,41 @@ export interface Faults {
   /** Wraps each attempt of a step. Throw to fail the attempt. */
   attempt?: (attempt: Attempt, perform: () => Promise<unknown>) => Promise<unknown>;
   /** Wraps each request of an attempt. */
-  requests?: (attempt: Attempt) => Around | undefined;
+  requests?: (attempt: Attempt) => RequestInterceptor | undefined;
   /** Called before the workflow receives the result of a step. */
   beforeAnswer?: () => Promise<void>;
   /** Called before a step is scheduled. The workflow is blocked until it resolves. */
   before?: (step: string, run: { cancel: () => void }) => Promise<unknown> | void;
 }
 
-export interface Outcome extends MigrationUpdate {
-  phase: EndPhase;
+export interface EpochOutcome extends MigrationUpdate {
+  phase: MigrationEndPhase;
   clusters: ClusterResults;
   phases: string[];
   steps: string[];
-  voucher: Voucher;
+  voucher: MigrationToken;
 }
 
-export interface Order extends Faults {
+export interface EpochOptions extends Faults {
   spec?: Partial<MigrationSpec>;
   /** The previous epoch, if this run follows one. */
-  after?: Outcome;
-  operation?: Operation;
+  after?: EpochOutcome;
+  operation?: MigrationOperation;
   /** Defaults to a migration with native agents. */
-  decide?: (run: Run) => Promise<EndPhase>;
+  decide?: (run: MigrationRunContext) => Promise<MigrationEndPhase>;
 }
 
 const OBJECT = { namespace: 'global', name: 'move', uid: '6ba7b810-9dad-11d1-80b4-00c04fd430c8' };
 
-export function voucherFor(
-  world: World,
+export function issueTestToken(
+  world: InMemoryHubs,
   spec: MigrationSpec,
   epoch = 1,
-  operation: Operation = 'Migrate',
-): Voucher {
+  operation: MigrationOperation = 'Migrate',
+): MigrationToken {
   const { from, to } = spec;
-  const links = linksOf([from, to].map((name) => world.global.peek('ManagedCluster', name)));
-  return issueVoucher(
+  const links = readHubLinks([from, to].map((name) => world.global.peek('ManagedCluster', name)));
+  return issueMigrationToken(
     GLOBAL_SIGNER,
     {
       ...OBJECT,
@@ -84,22 +89,22 @@ export function voucherFor(
       operation,
       from,
       to,
-      specDigest: specDigest(spec),
+      specDigest: digestMigrationSpec(spec),
     },
     world.clock.now(),
   );
 }
 
-export function perform(
-  world: World,
-  voucher: Voucher,
+export function performStepAttempt(
+  world: InMemoryHubs,
+  voucher: MigrationToken,
   { party, step, input, signal = new AbortController().signal }: Attempt,
-  around?: Around,
+  around?: RequestInterceptor,
 ): Promise<unknown> {
   const kube = world[party].client(around);
   const run = voucher.value;
   if (party !== 'global')
-    return performTask(
+    return runHubTask(
       { ...world.agents[party], kube },
       step,
       { ...input, voucher },
@@ -118,23 +123,24 @@ export function perform(
   );
 }
 
-function retried(
-  { clock, judge }: World,
+function runWithRetries(
+  { clock, classifyError }: InMemoryHubs,
   step: string,
   attempt: () => Promise<unknown>,
-  bounds: Bounds & { isCancelled: () => boolean },
-): Promise<Answer<unknown>> {
+  bounds: StepCallOptions & { isCancelled: () => boolean },
+): Promise<StepCallResult<unknown>> {
   const end = clock.now() + bounds.withinMs;
   let message = 'no answer';
-  const timeout = (): Answer<unknown> => ({ ok: false, failure: { reason: 'Timeout', message } });
-  const attempts = async (): Promise<Answer<unknown>> => {
+  const timeout = (): StepCallResult<unknown> => ({ ok: false, failure: { reason: 'Timeout', message } });
+  const attempts = async (): Promise<StepCallResult<unknown>> => {
     for (let pause = 1000; clock.now() < end; pause = Math.min(pause * 2, 15_000)) {
-      if (bounds.cancellable === true && bounds.isCancelled()) return { ok: false, failure: CANCELLED };
+      if (bounds.cancellable === true && bounds.isCancelled())
+        return { ok: false, failure: MIGRATION_CANCELED };
       try {
         return { ok: true, value: await attempt() };
       } catch (error) {
         if (error instanceof TypeError) throw error;
-        const verdict = judge(error, step);
+        const verdict = classifyError(error, step);
         ({ message } = verdict);
         if (verdict.isFinal) return { ok: false, failure: { reason: 'Error', message } };
       }
@@ -147,16 +153,16 @@ function retried(
 }
 
 /** Runs one epoch to completion. */
-export async function runEpoch(world: World, order: Order = {}): Promise<Outcome> {
+export async function runEpoch(world: InMemoryHubs, order: EpochOptions = {}): Promise<EpochOutcome> {
   const { clock } = world;
   const {
     after,
     operation = after ? 'Rollback' : 'Migrate',
     attempt: around = (_, work) => work(),
-    decide = migrate,
+    decide = runMigrationEpoch,
   } = order;
   const spec = { from: HUBS.source, to: HUBS.target, includedManagedClusters: world.names, ...order.spec };
-  const voucher = voucherFor(world, spec, (after?.voucher.value.epoch ?? 0) + 1, operation);
+  const voucher = issueTestToken(world, spec, (after?.voucher.value.epoch ?? 0) + 1, operation);
   if (after === undefined) world.global.create({ ...MIGRATION, metadata: OBJECT, spec });
   const updates: MigrationUpdate[] = [];
   const steps: string[] = [];
@@ -166,31 +172,31 @@ export async function runEpoch(world: World, order: Order = {}): Promise<Outcome
     updates.push(update);
     world.global.edit(MIGRATION.kind, OBJECT.name, { metadata: OBJECT, status: { phase: update.phase } });
   };
-  const ports: RunPorts = {
-    ...callsOver(async (party, step, input, bounds) => {
+  const ports: MigrationRunPorts = {
+    ...createStepCalls(async (party, step, input, bounds) => {
       steps.push(step);
       await order.before?.(step, { cancel: () => (hasCancel = true) });
-      const over = new AbortController();
-      const attempt = { party, step, input, signal: over.signal };
-      const answer = await retried(
+      const abandoned = new AbortController();
+      const attempt = { party, step, input, signal: abandoned.signal };
+      const answer = await runWithRetries(
         world,
         step,
-        () => around(attempt, () => perform(world, voucher, attempt, order.requests?.(attempt))),
+        () => around(attempt, () => performStepAttempt(world, voucher, attempt, order.requests?.(attempt))),
         { ...bounds, isCancelled },
       );
-      over.abort('over');
+      abandoned.abort('over');
       await order.beforeAnswer?.();
       return answer;
     }),
-    times: { ...stageTimes(spec), lastAttemptMs: 60_000 },
+    times: { ...stageTimeouts(spec), lastAttemptMs: 60_000 },
     now: clock.now,
     sleep: clock.sleep,
     isCancelled,
     mirror,
     record: (update) => Promise.resolve(mirror(update)),
-    runBatch: (batch, onProgress = () => undefined) => carryOutBatch(ports, batch, onProgress),
+    runBatch: (batch, onProgress = () => undefined) => executeMigrationBatch(ports, batch, onProgress),
   };
-  const run = openRun(ports, { voucher, spec, times: ports.times, earlier: after });
+  const run = createMigrationRunContext(ports, { voucher, spec, times: ports.times, earlier: after });
   const phase = await clock.drive(decide(run));
   const end = run.ledger.end(phase);
   mirror(end);
@@ -208,8 +214,8 @@ export async function runEpoch(world: World, order: Order = {}): Promise<Outcome
 }
 
 /** Returns the violations, assuming that no cluster should be pending. */
-export const auditWorld = (world: World, { clusters }: Outcome): Promise<string[]> =>
-  audit({
+export const auditWorld = (world: InMemoryHubs, { clusters }: EpochOutcome): Promise<string[]> =>
+  auditMigration({
     name: OBJECT.name,
     from: HUBS.source,
     to: HUBS.target,
@@ -221,5 +227,5 @@ export const auditWorld = (world: World, { clusters }: Outcome): Promise<string[
   });
 
 /** Maps each cluster to the name of its result. */
-export const resultsOf = ({ clusters }: Outcome): Record<string, string> =>
+export const resultsOf = ({ clusters }: EpochOutcome): Record<string, string> =>
   Object.fromEntries(Object.entries(clusters).map(([name, { result }]) => [name, result]));

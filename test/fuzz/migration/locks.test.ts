@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { Holder } from '../../../api/migration/lease.js';
-import { createLocks } from '../../../crd-bridge/migration/locks.js';
-import { resourcesOf } from '../../../crd-bridge/migration/queue.js';
+import type { MigrationLockHolder } from '../../../api/migration/lease.js';
+import { createMigrationLocks } from '../../../crd-bridge/migration/locks.js';
+import { lockResourcesFor } from '../../../crd-bridge/migration/queue.js';
 import { createClock } from './clock.js';
 import { createMemoryApi } from './memory-api.js';
 
@@ -23,14 +23,19 @@ it('racing replicas never grant a lock twice, and every migration gets its turn 
         );
         const dead = new Set<string>();
         const held = new Set<string>();
-        const locks = createLocks({
+        const locks = createMigrationLocks({
           kube,
           namespace: Promise.resolve('system'),
           isDead: ({ uid }) => Promise.resolve(dead.has(uid)),
         });
-        const lives = migrations.map(async (one, index) => {
-          const holder: Holder = { namespace: 'global', name: `m${index}`, uid: `u${index}`, epoch: 1 };
-          const resources = resourcesOf(one, 'roles');
+        const runs = migrations.map(async (one, index) => {
+          const holder: MigrationLockHolder = {
+            namespace: 'global',
+            name: `m${index}`,
+            uid: `u${index}`,
+            epoch: 1,
+          };
+          const resources = lockResourcesFor(one, 'roles');
           while ((await locks.acquire(resources, holder)) !== undefined) await clock.sleep(100);
           expect(resources.filter((resource) => held.has(resource))).toEqual([]);
           for (const resource of resources) held.add(resource);
@@ -39,7 +44,7 @@ it('racing replicas never grant a lock twice, and every migration gets its turn 
           if (one.dies) dead.add(holder.uid);
           else await locks.release(holder);
         });
-        await clock.drive(Promise.all(lives));
+        await clock.drive(Promise.all(runs));
       },
     ),
   );

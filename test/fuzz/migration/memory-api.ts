@@ -5,7 +5,7 @@ import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 
 export type MemoryApi = ReturnType<typeof createMemoryApi>;
 /** Wraps every request of a client. */
-export type Around = <T>(
+export type RequestInterceptor = <T>(
   request: { verb: string; kind: string; name?: string },
   perform: () => T,
 ) => Promise<T>;
@@ -105,21 +105,21 @@ export function createMemoryApi(now: () => number) {
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
-    client: (around: Around = (_, perform) => Promise.resolve().then(perform)): HubClient => ({
+    client: (intercept: RequestInterceptor = (_, perform) => Promise.resolve().then(perform)): HubClient => ({
       now,
-      get: (key) => around({ verb: 'get', ...key }, () => objects.get(idOf(key)) as never),
+      get: (key) => intercept({ verb: 'get', ...key }, () => objects.get(idOf(key)) as never),
       list: ({ kind }, options) =>
-        around({ verb: 'list', kind }, () => ({
+        intercept({ verb: 'list', kind }, () => ({
           metadata: { resourceVersion: String(version) },
           items: list(kind, options?.namespace) as never[],
         })),
-      create: (object) => around({ verb: 'create', ...keyOf(object) }, () => create(object) as never),
+      create: (object) => intercept({ verb: 'create', ...keyOf(object) }, () => create(object) as never),
       replace: (object, options) =>
-        around(
+        intercept(
           { verb: 'replace', ...keyOf(object) },
           () => replace(object, options?.subresource === 'status') as never,
         ),
-      delete: (key, options) => around({ verb: 'delete', ...key }, () => remove(key, options)),
+      delete: (key, options) => intercept({ verb: 'delete', ...key }, () => remove(key, options)),
       raw: () => Promise.resolve({ groups: [] } as never),
     }),
   };

@@ -1,14 +1,14 @@
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import { AGENT_NAMESPACE } from '../../../local/hubs/objects.js';
-import type { Order } from './driver.js';
-import type { World } from './world.js';
+import type { EpochOptions } from './driver.js';
+import type { InMemoryHubs } from './world.js';
 
 export const BY_PLACEMENT = {
   spec: { includedManagedClusters: undefined, includedManagedClustersPlacementRef: 'east' },
 };
 
 /** Creates a Placement on the source hub that selects these clusters. */
-export function place({ source }: World, names: string[]): Order {
+export function place({ source }: InMemoryHubs, names: string[]): EpochOptions {
   const metadata = { namespace: AGENT_NAMESPACE, name: 'east' };
   source.create({ ...HUB_KINDS.placement, metadata });
   source.create({

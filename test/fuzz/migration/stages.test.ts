@@ -4,20 +4,20 @@
  */
 import { describe, expect, it } from 'vitest';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
-import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';
-import { makeStatement } from '../../../api/migration/voucher.js';
+import { CLUSTER_ANNOTATIONS, MIGRATION_MARK } from '../../../api/migration/names.js';
+import { signStatement } from '../../../api/migration/voucher.js';
 import {
   auditWorld,
-  perform,
+  performStepAttempt,
   resultsOf,
   runEpoch,
-  voucherFor,
+  issueTestToken,
   type Attempt,
   type Faults,
-  type Outcome,
+  type EpochOutcome,
 } from './driver.js';
 import { kubeError } from './memory-api.js';
-import { createWorld, GLOBAL_SIGNER, IDENTITIES, type World } from './world.js';
+import { createInMemoryHubs, GLOBAL_SIGNER, IDENTITIES, type InMemoryHubs } from './world.js';
 
 const LOST = { reconnect: 'never' };
 const MINUTE = 60_000;
@@ -25,10 +25,10 @@ const FORWARD = ['Validating', 'Initializing', 'Deploying', 'Registering'];
 
 const many = (count: number, prefix: string, knobs = {}) =>
   Object.fromEntries(Array.from({ length: count }, (_, index) => [`${prefix}${index}`, knobs]));
-const credential = (world: World) => world.global.peek('ManagedServiceAccount', 'move', 'hub-b');
+const credential = (world: InMemoryHubs) => world.global.peek('ManagedServiceAccount', 'move', 'hub-b');
 
 /** Makes a party permanently unresponsive from the first time a step is scheduled. */
-function silentFrom(first: string, silent: Attempt['party']): Faults {
+function unresponsiveFrom(first: string, silent: Attempt['party']): Faults {
   let isSilent = false;
   return {
     before: (step) => void (isSilent ||= step === first),
@@ -38,7 +38,7 @@ function silentFrom(first: string, silent: Attempt['party']): Faults {
 
 describe('a successful migration', () => {
   it('passes every stage with nine writes per cluster, and revokes the credential last [M1.5] [M5.5] [M11.1]', async () => {
-    const world = await createWorld(many(30, 'c'));
+    const world = await createInMemoryHubs(many(30, 'c'));
     let writes = 0;
     const outcome = await runEpoch(world, {
       requests:
@@ -61,7 +61,7 @@ describe('a successful migration', () => {
   });
 
   it("carries over the user's settings, in as many parcels as needed [M3.2] [M3.3] [M11.5]", async () => {
-    const world = await createWorld({ a: {}, b: {} });
+    const world = await createInMemoryHubs({ a: {}, b: {} });
     const note = 'x'.repeat(100_000);
     for (const name of world.names)
       world.source.edit('ManagedCluster', name, {
@@ -89,7 +89,7 @@ describe('a successful migration', () => {
   });
 
   it('completes when the first response of every step is lost (restart faults 3, 4 and 10) [M5.6]', async () => {
-    const world = await createWorld({ a: {} });
+    const world = await createInMemoryHubs({ a: {} });
     const tried = new Set<string>();
     const outcome = await runEpoch(world, {
       async attempt({ step }, work) {
@@ -111,12 +111,12 @@ describe('a successful migration', () => {
     'awaitProven',
     'probe',
     'removeSource',
-  ])('completes after a one-hour outage that interrupts %s [M4.6]', async (swallowed) => {
-    const world = await createWorld({ a: { reconnect: '20s' } });
+  ])('completes after a one-hour outage that interrupts %s [M4.6]', async (interrupted) => {
+    const world = await createInMemoryHubs({ a: { reconnect: '20s' } });
     let backAt: number | undefined;
     const outcome = await runEpoch(world, {
       attempt({ step }, work) {
-        if (step !== swallowed || backAt !== undefined) return work();
+        if (step !== interrupted || backAt !== undefined) return work();
         backAt = world.clock.now() + 60 * MINUTE;
         return new Promise(() => undefined);
       },
@@ -128,7 +128,7 @@ describe('a successful migration', () => {
   it('uses its own deadlines, and counts an arrival during the last attempt (restart faults 7 and 9) [M1.3] [M4.6]', async () => {
     const phaseWith = async (stageTimeout: string) =>
       (
-        await runEpoch(await createWorld({ a: { reconnect: '150s' } }), {
+        await runEpoch(await createInMemoryHubs({ a: { reconnect: '150s' } }), {
           spec: { supportedConfigs: { stageTimeout } },
         })
       ).phase;
@@ -146,7 +146,7 @@ describe('a successful migration', () => {
   ])(
     'leaves the auto-approval settings unchanged, and completes despite them: %j [M4.5]',
     async (registrationConfiguration) => {
-      const world = await createWorld({ a: {} });
+      const world = await createInMemoryHubs({ a: {} });
       for (const hub of [world.source, world.target])
         hub.edit('ClusterManager', 'cluster-manager', { spec: { registrationConfiguration } });
       expect((await runEpoch(world)).phase).toBe('Completed');
@@ -159,7 +159,7 @@ describe('a successful migration', () => {
 
 describe('Rollbacking', () => {
   it('rolls back three of ten clusters, in an order that always leaves each one a hub [M1.5] [M5.1] [M5.3] [M7.1]', async () => {
-    const world = await createWorld({ ...many(7, 'good'), ...many(3, 'bad', LOST) });
+    const world = await createInMemoryHubs({ ...many(7, 'good'), ...many(3, 'bad', LOST) });
     const outcome = await runEpoch(world);
     expect(outcome.phases).toEqual([...FORWARD, 'Rollbacking', 'Cleaning', 'Failed']);
     expect(outcome.stages.Registering).toEqual({
@@ -184,7 +184,7 @@ describe('Rollbacking', () => {
   });
 
   it('deletes nothing on the source when the target reports only errors (restart fault 8) [M4.1] [M4.3]', async () => {
-    const world = await createWorld(many(3, 'c', LOST));
+    const world = await createInMemoryHubs(many(3, 'c', LOST));
     const outcome = await runEpoch(world, {
       attempt: ({ step }, work) =>
         step === 'awaitProven' ? Promise.reject(new Error('injected error')) : work(),
@@ -195,7 +195,7 @@ describe('Rollbacking', () => {
   });
 
   it('never flips a cluster that is not prepared by half of the stage timeout [M3.5] [M4.2]', async () => {
-    const world = await createWorld({ quick: {}, slow: { prepare: '8m' } });
+    const world = await createInMemoryHubs({ quick: {}, slow: { prepare: '8m' } });
     const outcome = await runEpoch(world);
     expect(outcome.clusters).toMatchObject({
       quick: { result: 'Migrated' },
@@ -206,7 +206,7 @@ describe('Rollbacking', () => {
   });
 
   it('keeps a cluster on the target if it arrives between the last check and the refusal [M5.1]', async () => {
-    const world = await createWorld({ a: { apply: 'never' } });
+    const world = await createInMemoryHubs({ a: { apply: 'never' } });
     const outcome = await runEpoch(world, {
       requests:
         ({ step }) =>
@@ -216,7 +216,7 @@ describe('Rollbacking', () => {
             verb === 'replace' &&
             world.target.peek('ManifestWork', 'a-klusterlet', 'a')?.status === undefined
           ) {
-            world.setKnobs('a', {});
+            world.setDelays('a', {});
             await world.clock.sleep(1000);
           }
           return work();
@@ -227,7 +227,7 @@ describe('Rollbacking', () => {
   });
 
   it('keeps the copy of a cluster that has not returned, and makes it accept the cluster again [M4.4] [M5.2]', async () => {
-    const world = await createWorld({ a: { ...LOST, return: 'never' } });
+    const world = await createInMemoryHubs({ a: { ...LOST, return: 'never' } });
     const outcome = await runEpoch(world, { spec: { supportedConfigs: { stageTimeout: '1s' } } });
     expect(outcome.stages.Rollbacking).toMatchObject({
       reason: 'Timeout',
@@ -237,8 +237,8 @@ describe('Rollbacking', () => {
   });
 
   it('removes nothing while the source is unresponsive, and one request finishes the rest (restart fault 2) [M6.4] [M10.2]', async () => {
-    const world = await createWorld({ good: {}, bad: LOST });
-    const first = await runEpoch(world, silentFrom('awaitProven', 'source'));
+    const world = await createInMemoryHubs({ good: {}, bad: LOST });
+    const first = await runEpoch(world, unresponsiveFrom('awaitProven', 'source'));
     expect(resultsOf(first)).toEqual({ good: 'CleanupPending', bad: 'RollbackPending' });
     expect(credential(world)).toBeDefined();
     expect(world.target.peek('ManagedCluster', 'bad')?.spec).toMatchObject({ hubAcceptsClient: true });
@@ -250,15 +250,15 @@ describe('Rollbacking', () => {
   });
 
   it('returns clusters to the source even if the target is unresponsive [M5.2] [M10.2]', async () => {
-    const world = await createWorld({ a: LOST });
-    expect(resultsOf(await runEpoch(world, silentFrom('awaitProven', 'target')))).toEqual({
+    const world = await createInMemoryHubs({ a: LOST });
+    expect(resultsOf(await runEpoch(world, unresponsiveFrom('awaitProven', 'target')))).toEqual({
       a: 'RollbackPending',
     });
     expect(world.oracle()).toEqual({ clusters: { a: 'hub-a' }, violations: {} });
   });
 
   it('runs when one copy cannot be created, and keeps objects that the migration does not own [M3.4] [M3.5]', async () => {
-    const world = await createWorld({ a: {}, b: {} });
+    const world = await createInMemoryHubs({ a: {}, b: {} });
     world.target.create({ ...HUB_KINDS.namespace, metadata: { name: 'a' } });
     const outcome = await runEpoch(world, {
       before: (step) =>
@@ -286,7 +286,7 @@ describe('Rollbacking', () => {
   ] as const)(
     'runs when an unrelated object on the %s hub has a name that the migration needs [M1.6]',
     async (party, type, namespace, name) => {
-      const world = await createWorld({ a: {} });
+      const world = await createInMemoryHubs({ a: {} });
       const theirs = world[party].create({ ...type, metadata: { namespace, name } });
       expect((await runEpoch(world)).stages).toMatchObject({
         Initializing: { reason: 'Error', message: expect.stringContaining(name) },
@@ -300,7 +300,7 @@ describe('Rollbacking', () => {
     [10_000, 'Done'],
     [MINUTE, 'Error'],
   ])('after Forbidden errors for %i ms, Initializing ends with %s [M5.6]', async (ms, reason) => {
-    const world = await createWorld({ a: {} });
+    const world = await createInMemoryHubs({ a: {} });
     const until = world.clock.now() + ms;
     const outcome = await runEpoch(world, {
       attempt: ({ step }, work) =>
@@ -319,7 +319,7 @@ describe('Rollbacking', () => {
   ] as const)(
     'a cancellation before %s ends %s and restores the original state [M6.1]',
     async (at, stage) => {
-      const world = await createWorld({ a: {} });
+      const world = await createInMemoryHubs({ a: {} });
       const outcome = await runEpoch(world, { before: (step, { cancel }) => void (step === at && cancel()) });
       expect([outcome.stages[stage]?.reason, ...(await auditWorld(world, outcome))]).toEqual(['Cancelled']);
     },
@@ -328,7 +328,7 @@ describe('Rollbacking', () => {
 
 describe('Cleaning', () => {
   it("keeps the credential and the source's objects while a cluster is not secured [M5.4] [M6.4]", async () => {
-    const world = await createWorld({ a: { secure: 'never' } });
+    const world = await createInMemoryHubs({ a: { secure: 'never' } });
     const first = await runEpoch(world);
     expect(first).toMatchObject({
       phase: 'Completed',
@@ -338,12 +338,12 @@ describe('Cleaning', () => {
     });
     expect(world.oracle().violations).toEqual({});
     expect(credential(world)).toBeDefined();
-    world.setKnobs('a', {});
+    world.setDelays('a', {});
     expect(await auditWorld(world, await runEpoch(world, { after: first, operation: 'Clean' }))).toEqual([]);
   });
 
   it("waits for another controller's finalizer, and names it [M5.5]", async () => {
-    const world = await createWorld({ a: {} });
+    const world = await createInMemoryHubs({ a: {} });
     world.source.edit('ManagedCluster', 'a', { metadata: { finalizers: ['example.com/held'] } });
     expect((await runEpoch(world)).clusters.a).toMatchObject({
       result: 'CleanupPending',
@@ -352,11 +352,11 @@ describe('Cleaning', () => {
   });
 
   it('does not delete a cluster based on a stale proof [M4.3]', async () => {
-    const world = await createWorld({ a: {} });
+    const world = await createInMemoryHubs({ a: {} });
     const outcome = await runEpoch(world, {
       async before(step) {
         if (step !== 'removeSource') return;
-        world.setKnobs('a', { available: 'never' });
+        world.setDelays('a', { available: 'never' });
         await world.clock.sleep(31_000);
       },
     });
@@ -369,7 +369,7 @@ describe('Cleaning', () => {
 });
 
 it('klusterlets get half of the stage timeout even if an outage delayed their flip [M3.5] [M4.6]', async () => {
-  const world = await createWorld({ a: { reconnect: '5m' } });
+  const world = await createInMemoryHubs({ a: { reconnect: '5m' } });
   expect(
     (
       await runEpoch(world, {
@@ -380,7 +380,7 @@ it('klusterlets get half of the stage timeout even if an outage delayed their fl
 });
 
 it('a pending cluster that was deleted on both hubs no longer blocks revoking the credential [M6.4]', async () => {
-  const world = await createWorld({ a: { secure: 'never' } });
+  const world = await createInMemoryHubs({ a: { secure: 'never' } });
   const after = await runEpoch(world);
   expect(after.warnings.map(({ reason }) => reason)).toContain('CredentialKept');
   for (const hub of [world.source, world.target]) hub.remove({ ...HUB_KINDS.cluster, name: 'a' });
@@ -389,38 +389,39 @@ it('a pending cluster that was deleted on both hubs no longer blocks revoking th
 });
 
 it('stale statements neither delete a secured copy nor grant access to the target again [M4.4] [M8.4]', async () => {
-  const world = await createWorld({ a: {} });
+  const world = await createInMemoryHubs({ a: {} });
   const now = world.clock.now();
-  const { voucher } = await runEpoch(world, silentFrom('releaseCopies', 'target'));
+  const { voucher } = await runEpoch(world, unresponsiveFrom('releaseCopies', 'target'));
   await world.clock.drive(world.clock.sleep(15 * MINUTE));
-  const ask = (step: string, input: object) => perform(world, voucher, { party: 'target', step, input });
-  const back = [makeStatement('back', ['a'], { run: voucher.value, now, signer: IDENTITIES.source.signer })];
-  expect(await ask('removeCopies', { clusters: ['a'], waitMs: 0, back })).toMatchObject({
+  const runStep = (step: string, input: object) =>
+    performStepAttempt(world, voucher, { party: 'target', step, input });
+  const back = [signStatement('back', ['a'], { run: voucher.value, now, signer: IDENTITIES.source.signer })];
+  expect(await runStep('removeCopies', { clusters: ['a'], waitMs: 0, back })).toMatchObject({
     failed: { a: 'the target has already taken it over' },
   });
-  const old = makeStatement(
+  const old = signStatement(
     'credential',
     { namespace: 'any', kubeconfig: '' },
     { run: voucher.value, now, signer: GLOBAL_SIGNER },
   );
-  await expect(ask('prepareTarget', { credential: old })).rejects.toThrow('too old');
+  await expect(runStep('prepareTarget', { credential: old })).rejects.toThrow('too old');
 });
 
 it('replayed tasks of a finished migration claim and copy nothing [M8.4]', async () => {
-  const world = await createWorld({ a: LOST });
-  const again = new Map<string, () => Promise<unknown>>();
-  const outcome: Outcome = await runEpoch(world, {
+  const world = await createInMemoryHubs({ a: LOST });
+  const replays = new Map<string, () => Promise<unknown>>();
+  const outcome: EpochOutcome = await runEpoch(world, {
     attempt({ party, step, input }, work) {
-      again.set(step, () => perform(world, outcome.voucher, { party, step, input }));
+      replays.set(step, () => performStepAttempt(world, outcome.voucher, { party, step, input }));
       return work();
     },
   });
   await world.clock.drive(world.clock.sleep(15 * MINUTE));
-  await expect(again.get('lookUpHolders')?.()).rejects.toThrow(
+  await expect(replays.get('lookUpHolders')?.()).rejects.toThrow(
     /^the migration no longer exists or is not Validating$/,
   );
-  await expect(again.get('claimClusters')?.()).rejects.toThrow('too old');
-  await expect(again.get('applyParcel')?.()).rejects.toThrow('has not granted access for this migration');
+  await expect(replays.get('claimClusters')?.()).rejects.toThrow('too old');
+  await expect(replays.get('applyParcel')?.()).rejects.toThrow('has not granted access for this migration');
   expect(await auditWorld(world, outcome)).toEqual([]);
 });
 
@@ -428,44 +429,44 @@ describe('an agent', () => {
   const spec = { from: 'hub-a', to: 'hub-b', includedManagedClusters: ['a'] };
 
   it('rejects a forged proof, a step of the other role and an unclaimed cluster [M8.4]', async () => {
-    const world = await createWorld({ a: LOST, other: {} });
-    const { voucher } = await runEpoch(world, { spec, ...silentFrom('awaitProven', 'source') });
-    const ask = (step: string, input: object, by = voucher) =>
-      world.clock.drive(perform(world, by, { party: 'source', step, input }));
+    const world = await createInMemoryHubs({ a: LOST, other: {} });
+    const { voucher } = await runEpoch(world, { spec, ...unresponsiveFrom('awaitProven', 'source') });
+    const runStep = (step: string, input: object, by = voucher) =>
+      world.clock.drive(performStepAttempt(world, by, { party: 'source', step, input }));
     const by = { run: voucher.value, now: world.clock.now(), signer: IDENTITIES.target.signer };
     for (const proof of [
-      makeStatement('proven', ['a'], { ...by, signer: IDENTITIES.source.signer }),
-      makeStatement('back', ['a'], by),
-      makeStatement('proven', ['a'], { ...by, run: { ...by.run, epoch: 2 } }),
+      signStatement('proven', ['a'], { ...by, signer: IDENTITIES.source.signer }),
+      signStatement('back', ['a'], by),
+      signStatement('proven', ['a'], { ...by, run: { ...by.run, epoch: 2 } }),
     ])
-      await expect(ask('removeSource', { proof })).rejects.toThrow('not signed by the expected party');
-    await expect(ask('collect', { clusters: ['other'] })).rejects.toThrow("with this migration's mark");
+      await expect(runStep('removeSource', { proof })).rejects.toThrow('not signed by the expected party');
+    await expect(runStep('collect', { clusters: ['other'] })).rejects.toThrow("with this migration's mark");
     await expect(
-      ask('validateSource', { spec: { ...spec, includedManagedClusters: ['other'] } }),
+      runStep('validateSource', { spec: { ...spec, includedManagedClusters: ['other'] } }),
     ).rejects.toThrow('does not match the signed token');
-    await expect(ask('removeAccess', {})).rejects.toThrow('not a step of the source');
-    await expect(ask('removeBootstrap', {}, voucherFor(world, spec, 1, 'Preflight'))).rejects.toThrow(
+    await expect(runStep('removeAccess', {})).rejects.toThrow('not a step of the source');
+    await expect(runStep('removeBootstrap', {}, issueTestToken(world, spec, 1, 'Preflight'))).rejects.toThrow(
       'cannot make changes',
     );
-    await expect(ask('hello', {}, voucherFor(world, { ...spec, from: 'hub-c' }))).rejects.toThrow(
+    await expect(runStep('hello', {}, issueTestToken(world, { ...spec, from: 'hub-c' }))).rejects.toThrow(
       'not for hub',
     );
     await expect(
-      perform(world, voucher, { party: 'global', step: 'issueCredential', input: {} }),
+      performStepAttempt(world, voucher, { party: 'global', step: 'issueCredential', input: {} }),
     ).rejects.toThrow(/^the migration no longer exists or is not Initializing$/);
-    expect(world.source.peek('ManagedCluster', 'a')?.metadata.annotations?.[MARK]).toBe(
+    expect(world.source.peek('ManagedCluster', 'a')?.metadata.annotations?.[MIGRATION_MARK]).toBe(
       `${voucher.value.uid}/1/4`,
     );
   });
 
   it('rejects a delayed flip that arrives after the restore [M4.7]', async () => {
-    const world = await createWorld({ a: {} });
+    const world = await createInMemoryHubs({ a: {} });
     let late: unknown;
     await runEpoch(world, {
       async before(step, { cancel }) {
         if (step === 'flipPrepared') await world.clock.sleep(MINUTE).then(cancel);
         if (step === 'refuseCopies')
-          late = await perform(world, voucherFor(world, spec), {
+          late = await performStepAttempt(world, issueTestToken(world, spec), {
             party: 'source',
             step: 'flipPrepared',
             input: { clusters: ['a'], waitMs: 0 },
@@ -477,7 +478,7 @@ describe('an agent', () => {
 });
 
 describe('the simulator', () => {
-  it.each<[string, string, (world: World) => unknown]>([
+  it.each<[string, string, (world: InMemoryHubs) => unknown]>([
     [
       'a flip of an unprepared cluster',
       'stranded',
@@ -497,7 +498,7 @@ describe('the simulator', () => {
         ),
     ],
   ])('detects %s [M12.2]', async (_, violation, harm) => {
-    const world = await createWorld({ a: { secure: 'never' } });
+    const world = await createInMemoryHubs({ a: { secure: 'never' } });
     await harm(world);
     await world.clock.drive(world.clock.sleep(MINUTE));
     expect(world.oracle().violations.a).toContain(violation);

@@ -1,28 +1,33 @@
 import { expect, it } from 'vitest';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
-import { CLUSTER_ANNOTATIONS, HUB_ANNOTATIONS, MARK, MIGRATION } from '../../../api/migration/names.js';
-import { resultsOf, runEpoch, type Order } from './driver.js';
+import {
+  CLUSTER_ANNOTATIONS,
+  HUB_ANNOTATIONS,
+  MIGRATION_MARK,
+  MIGRATION,
+} from '../../../api/migration/names.js';
+import { resultsOf, runEpoch, type EpochOptions } from './driver.js';
 import { BY_PLACEMENT, place } from './placement.js';
-import { createWorld, IDENTITIES, type World } from './world.js';
+import { createInMemoryHubs, IDENTITIES, type InMemoryHubs } from './world.js';
 
-type Spoil = (world: World) => Order | void;
+type Tamper = (world: InMemoryHubs) => EpochOptions | void;
 
 const annotations = (key: string, value: string) => ({ metadata: { annotations: { [key]: value } } });
 const hub =
-  (fields: object): Spoil =>
+  (fields: object): Tamper =>
   (world) =>
     world.global.edit('ManagedCluster', 'hub-b', { ...fields });
 const cluster =
-  (fields: object): Spoil =>
+  (fields: object): Tamper =>
   (world) =>
     world.source.edit('ManagedCluster', 'a', { ...fields });
 const onTarget =
-  (name: string, hubAcceptsClient: boolean): Spoil =>
+  (name: string, hubAcceptsClient: boolean): Tamper =>
   (world) =>
     void world.target.create({ ...HUB_KINDS.cluster, metadata: { name }, spec: { hubAcceptsClient } });
 
-function claim(world: World, phase?: string): void {
-  cluster(annotations(MARK, 'other/1/1'))(world);
+function claim(world: InMemoryHubs, phase?: string): void {
+  cluster(annotations(MIGRATION_MARK, 'other/1/1'))(world);
   if (phase !== undefined)
     world.global.create({
       ...MIGRATION,
@@ -31,7 +36,7 @@ function claim(world: World, phase?: string): void {
     });
 }
 
-it.each<[string, string, Spoil]>([
+it.each<[string, string, Tamper]>([
   ['HubClusterInvalid', 'no ManagedCluster hub-c', () => ({ spec: { to: 'hub-c' } })],
   ['HubClusterInvalid', 'not Available', hub({ status: {} })],
   ['HubClusterInvalid', 'not a hub', hub(annotations(HUB_ANNOTATIONS.isHub, 'false'))],
@@ -100,9 +105,9 @@ it.each<[string, string, Spoil]>([
   ],
 ])(
   'Validating ends with reason %s and "%s", and leaves nothing behind (restart faults 12 and 13) [M1.4] [M3.2] [M3.7] [M8.2] [M8.5]',
-  async (reason, text, spoil) => {
-    const world = await createWorld({ a: {}, b: {} });
-    const outcome = await runEpoch(world, spoil(world) ?? {});
+  async (reason, text, tamper) => {
+    const world = await createInMemoryHubs({ a: {}, b: {} });
+    const outcome = await runEpoch(world, tamper(world) ?? {});
     expect(outcome.stages).toEqual({ Validating: { reason, message: expect.stringContaining(text) } });
     expect(outcome.phase).toBe('Failed');
     expect(world.source.peek('ManagedCluster', 'b')?.metadata.annotations ?? {}).toEqual({});
@@ -110,7 +115,7 @@ it.each<[string, string, Spoil]>([
 );
 
 it('counts all problems, and takes the reason from the most severe one [M3.1]', async () => {
-  const world = await createWorld({ a: {} });
+  const world = await createInMemoryHubs({ a: {} });
   onTarget('a', true)(world);
   const { stages, clusters } = await runEpoch(world, { spec: { includedManagedClusters: [...'abcdefg'] } });
   expect(stages.Validating).toEqual({
@@ -121,7 +126,7 @@ it('counts all problems, and takes the reason from the most severe one [M3.1]', 
 });
 
 it("a Placement's clusters are checked on the target too (restart fault 11) [M3.1]", async () => {
-  const world = await createWorld({ a: {} });
+  const world = await createInMemoryHubs({ a: {} });
   onTarget('a', true)(world);
   expect((await runEpoch(world, place(world, ['a']))).stages.Validating?.reason).toBe('ClusterConflict');
 });
@@ -129,14 +134,14 @@ it("a Placement's clusters are checked on the target too (restart fault 11) [M3.
 it.each([undefined, 'Failed'])(
   'takes over the claim of a migration that is deleted or finished (%s) [M2.5]',
   async (phase) => {
-    const world = await createWorld({ a: {}, b: {} });
+    const world = await createInMemoryHubs({ a: {}, b: {} });
     claim(world, phase);
     expect(resultsOf(await runEpoch(world, place(world, ['a'])))).toEqual({ a: 'Migrated' });
   },
 );
 
 it("reports another migration's claim rather than the refusal that it causes [M2.5]", async () => {
-  const world = await createWorld({ a: {} });
+  const world = await createInMemoryHubs({ a: {} });
   claim(world, 'Registering');
   cluster({ spec: { hubAcceptsClient: false } })(world);
   expect((await runEpoch(world)).clusters.a?.message).toContain('global/earlier has claimed it');

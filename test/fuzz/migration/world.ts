@@ -1,19 +1,24 @@
 /** Three in-memory API servers, with the hub simulator's controllers and the agents' view of the hubs. */
-import { deriveHubIdentity, encryptForHub, type Encrypt } from '../../../api/migration/hub-key.js';
+import { deriveHubIdentity, encryptForHub, type EncryptForHub } from '../../../api/migration/hub-key.js';
 import { HUB_ANNOTATIONS } from '../../../api/migration/names.js';
-import { Refused } from '../../../api/migration/voucher.js';
-import type { Hub } from '../../../components/migration/hub-agent/hub.js';
+import { MigrationRejectedError } from '../../../api/migration/voucher.js';
+import type { AgentHub } from '../../../components/migration/hub-agent/hub.js';
 import { createSigner } from '../../../api/core/signature.js';
-import { createErrorJudge } from '../../../components/migration/shared/step-errors.js';
-import { AGENT_NAMESPACE, clusterObjects, hubObjects, hubRegistration } from '../../../local/hubs/objects.js';
-import { createAgenda } from '../../../local/hubs/simulator/agenda.js';
+import { createStepErrorClassifier } from '../../../components/migration/shared/step-errors.js';
+import {
+  AGENT_NAMESPACE,
+  buildManagedClusterObjects,
+  buildHubObjects,
+  buildHubRegistration,
+} from '../../../local/hubs/objects.js';
+import { createSimulatorQueue } from '../../../local/hubs/simulator/agenda.js';
 import { ACCOUNT_NAMESPACE, createFleet } from '../../../local/hubs/simulator/fleet.js';
-import type { Knobs } from '../../../local/hubs/simulator/knobs.js';
+import type { DelaySettings } from '../../../local/hubs/simulator/knobs.js';
 import { HUB_TYPES, type SimulatedHub } from '../../../local/hubs/simulator/world.js';
 import { createClock } from './clock.js';
 import { createMemoryApi, type MemoryApi } from './memory-api.js';
 
-export type World = Awaited<ReturnType<typeof createWorld>>;
+export type InMemoryHubs = Awaited<ReturnType<typeof createInMemoryHubs>>;
 
 export const HUBS = { source: 'hub-a', target: 'hub-b' } as const;
 export const GLOBAL_SIGNER = createSigner(Buffer.alloc(32, 0));
@@ -43,7 +48,7 @@ function simulated(name: string, api: MemoryApi): SimulatedHub {
  * @param clusters the clusters on the source, with their delay settings
  * @param lagMs how long controllers and klusterlets take to notice a change
  */
-export async function createWorld(clusters: Record<string, Knobs>, lagMs = () => 100) {
+export async function createInMemoryHubs(clusters: Record<string, DelaySettings>, lagMs = () => 100) {
   const clock = createClock();
   const apis = {
     global: createMemoryApi(clock.now),
@@ -51,31 +56,31 @@ export async function createWorld(clusters: Record<string, Knobs>, lagMs = () =>
     target: createMemoryApi(clock.now),
   };
   const hubs = { source: simulated(HUBS.source, apis.source), target: simulated(HUBS.target, apis.target) };
-  const knobs: Record<string, Knobs> = {};
+  const delays: Record<string, DelaySettings> = {};
   const violations: Record<string, string> = {};
-  const agenda = createAgenda(async (key) => {
+  const enqueue = createSimulatorQueue(async (key) => {
     if (!key.startsWith('/')) await fleet.reconcileCluster(key);
-    else if (await fleet.reconcileAccount(hubs.target, key.slice(1))) agenda(key, 5000);
+    else if (await fleet.reconcileAccount(hubs.target, key.slice(1))) enqueue(key, 5000);
   }, clock);
   const fleet = createFleet({
     global: apis.global.client(),
     hubs: Object.values(hubs),
     now: clock.now,
-    later: agenda,
-    knobs: (name) => knobs[name] ?? {},
+    requeueAfter: enqueue,
+    delays: (name) => delays[name] ?? {},
     violation: (name, what) => (violations[name] ??= what),
   });
   apis.global.onChange(
-    ({ kind, metadata }) => kind === 'ManagedServiceAccount' && agenda(`/${metadata.name}`, lagMs()),
+    ({ kind, metadata }) => kind === 'ManagedServiceAccount' && enqueue(`/${metadata.name}`, lagMs()),
   );
   for (const role of ROLES) {
     const { name, url } = hubs[role];
     apis[role].onChange(({ metadata }) => {
       const owner = metadata.namespace ?? metadata.name;
-      for (const cluster of owner in clusters ? [owner] : Object.keys(clusters)) agenda(cluster, lagMs());
+      for (const cluster of owner in clusters ? [owner] : Object.keys(clusters)) enqueue(cluster, lagMs());
     });
-    hubObjects().forEach(apis[role].create);
-    hubRegistration(name, {
+    buildHubObjects().forEach(apis[role].create);
+    buildHubRegistration(name, {
       url,
       annotations: { [HUB_ANNOTATIONS.key]: IDENTITIES[role].publicKey },
     }).forEach(apis.global.create);
@@ -84,14 +89,17 @@ export async function createWorld(clusters: Record<string, Knobs>, lagMs = () =>
     });
   }
   Object.keys(clusters)
-    .flatMap((name) => clusterObjects(name, 30))
+    .flatMap((name) => buildManagedClusterObjects(name, 30))
     .forEach(apis.source.create);
   await clock.drive(clock.sleep(20_000));
-  Object.assign(knobs, clusters);
+  Object.assign(delays, clusters);
 
-  const encrypt: Encrypt = (text, to) => clock.outside(encryptForHub(text, to));
-  const judge = createErrorJudge({ now: clock.now, isFinal: (error) => error instanceof Refused });
-  const agentOf = (role: keyof typeof HUBS): Hub => ({
+  const encrypt: EncryptForHub = (text, to) => clock.outside(encryptForHub(text, to));
+  const classifyError = createStepErrorClassifier({
+    now: clock.now,
+    isFinal: (error) => error instanceof MigrationRejectedError,
+  });
+  const agentOf = (role: keyof typeof HUBS): AgentHub => ({
     name: HUBS[role],
     namespace: AGENT_NAMESPACE,
     kube: apis[role].client(),
@@ -99,24 +107,24 @@ export async function createWorld(clusters: Record<string, Knobs>, lagMs = () =>
       ...IDENTITIES[role],
       decrypt: (text, context) => clock.outside(IDENTITIES[role].decrypt(text, context)),
     },
-    voucherKeys: () => [GLOBAL_SIGNER.publicKey],
+    tokenKeys: () => [GLOBAL_SIGNER.publicKey],
     onChange: (listener) =>
       apis[role].onChange(({ metadata }) => listener(metadata.namespace ?? metadata.name)),
-    sightings: new Map<string, string>(),
+    observations: new Map<string, string>(),
     encrypt,
-    judge,
+    classifyError,
     clock,
   });
   return {
     ...apis,
     clock,
     encrypt,
-    judge: judge,
+    classifyError,
     names: Object.keys(clusters),
     agents: { source: agentOf('source'), target: agentOf('target') },
-    setKnobs(name: string, values: Knobs): void {
-      knobs[name] = values;
-      agenda(name);
+    setDelays(name: string, values: DelaySettings): void {
+      delays[name] = values;
+      enqueue(name);
     },
     oracle: () => ({
       violations,

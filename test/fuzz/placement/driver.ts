@@ -1,119 +1,126 @@
 /** Runs the placement reconciler against the in-memory model. */
 import type { Desired } from '../../../workflows/core/contract-entity.js';
-import type { PlacementDesired, PlacementUpdate, Resolve } from '../../../workflows/placement/contract.js';
+import type {
+  PlacementDesired,
+  PlacementUpdate,
+  PlacementResolveRequest,
+} from '../../../workflows/placement/contract.js';
 import type { ObserveTask } from '../../../workflows/placement/contract-activities.js';
-import { EpochOver, openLife } from '../../../workflows/placement/life.js';
-import type { Effects, Life } from '../../../workflows/placement/life.js';
-import { look } from '../../../workflows/placement/look-after.js';
-import { unknownPlacement } from '../../../workflows/placement/state.js';
+import { EpochOver, createPlacementContext } from '../../../workflows/placement/life.js';
+import type { PlacementEffects, PlacementContext } from '../../../workflows/placement/life.js';
+import { reconcilePlacement } from '../../../workflows/placement/look-after.js';
+import { initialPlacementState } from '../../../workflows/placement/state.js';
 import { stepNameOf } from '../../../workflows/placement/plan.js';
-import { askStore, observe, recordOn, tick, writeHub } from './world.js';
-import type { Name, World } from './world.js';
+import { queryModelStore, observe, recordAnnotations, tick, writeHub } from './world.js';
+import type { ModelClusterName, PlacementWorld } from './world.js';
 
 /** Simulates the loss of a workflow and all of its state. */
-export class Lost extends Error {}
+export class WorkflowLostError extends Error {}
 
-export interface Driver {
-  world: World;
-  life: Life;
+export interface PlacementDriver {
+  world: PlacementWorld;
+  placement: PlacementContext;
   updates: PlacementUpdate[];
   events: string[];
-  words: Resolve[];
+  words: PlacementResolveRequest[];
   writes: string[];
   /** The most recent observation and its time. */
   lastObserved?: Pick<ObserveTask, 'pace' | 'slowed'> & { at: number };
   /** Called before every effect, to advance or disturb the model. */
-  meanwhile: (what: string) => void;
+  beforeEffect: (what: string) => void;
   /** Whether the reconciler is waiting only for changes, with no timer. */
   idle: boolean;
   /** Replaces the spec. */
-  ask: (spec: Partial<PlacementDesired>) => void;
+  setSpec: (spec: Partial<PlacementDesired>) => void;
   /** Reconciles until `test` passes. */
-  until: (what: string, test: () => boolean, looks?: number) => Promise<void>;
+  until: (what: string, test: () => boolean, maxReconciles?: number) => Promise<void>;
   /** Reconciles until the reconciler is idle. */
-  rest: (looks?: number) => Promise<void>;
+  runUntilIdle: (maxReconciles?: number) => Promise<void>;
   /** Discards the workflow's state and starts a new epoch. */
   restart: () => void;
   step: () => string | undefined;
-  look: () => Promise<boolean>;
+  reconcile: () => Promise<boolean>;
 }
 
-export function drive(world: World, options: { ticks?: number } = {}): Driver {
-  const driver: Driver = {
+export function createPlacementDriver(
+  world: PlacementWorld,
+  options: { ticks?: number } = {},
+): PlacementDriver {
+  const driver: PlacementDriver = {
     world,
     updates: [],
     events: [],
     words: [],
     writes: [],
     idle: false,
-    meanwhile: () => {
+    beforeEffect: () => {
       for (let n = 0; n < (options.ticks ?? 1); n += 1) tick(world);
     },
-    ask(spec) {
+    setSpec(spec) {
       world.spec = { digest: 'd', ...spec };
       world.generation += 1;
       driver.idle = false;
     },
-    async until(what, test, looks = 400) {
-      for (let n = 0; n < looks; n += 1) {
+    async until(what, test, maxReconciles = 400) {
+      for (let n = 0; n < maxReconciles; n += 1) {
         if (test()) return;
-        if (await driver.look()) break;
+        if (await driver.reconcile()) break;
       }
-      if (!test()) throw new Error(`timed out waiting for ${what}: ${describe(driver)}`);
+      if (!test()) throw new Error(`timed out waiting for ${what}: ${dumpDriverState(driver)}`);
     },
-    async rest(looks = 400) {
-      await driver.until('idle', () => driver.idle, looks);
+    async runUntilIdle(maxReconciles = 400) {
+      await driver.until('idle', () => driver.idle, maxReconciles);
     },
     restart() {
-      driver.life = open();
+      driver.placement = open();
       driver.idle = false;
     },
     step: () => {
-      const { running } = driver.life.state;
+      const { running } = driver.placement.state;
       return running === undefined ? undefined : stepNameOf(running);
     },
-    async look() {
+    async reconcile() {
       driver.idle = false;
       try {
-        return await look(driver.life);
+        return await reconcilePlacement(driver.placement);
       } catch (error) {
-        if (!(error instanceof Lost || error instanceof EpochOver)) throw error;
+        if (!(error instanceof WorkflowLostError || error instanceof EpochOver)) throw error;
         driver.restart();
         return false;
       }
     },
-    life: undefined as unknown as Life,
+    placement: undefined as unknown as PlacementContext,
   };
   const desired = (): Desired<PlacementDesired> => ({
     generation: world.generation,
     spec: world.spec,
     seal: '',
   });
-  const take = (update: PlacementUpdate): void => {
+  const recordUpdate = (update: PlacementUpdate): void => {
     driver.updates.push(update);
     for (const { reason, message } of update.events ?? []) driver.events.push(`${reason}: ${message}`);
   };
-  const effects: Effects = {
+  const effects: PlacementEffects = {
     now: () => world.now,
     observe: (task) => {
-      driver.meanwhile('observe');
+      driver.beforeEffect('observe');
       driver.lastObserved = { ...task, at: world.now };
       world.now += 10;
       return Promise.resolve(observe(world, task));
     },
     write: (mutation, token) => {
-      driver.meanwhile(`write ${mutation.kind}`);
+      driver.beforeEffect(`write ${mutation.kind}`);
       world.now += 10;
       const result = writeHub(world, mutation, token);
       driver.writes.push(`${driver.step() ?? '-'} ${JSON.stringify(mutation)} ${result.kind}`);
       return Promise.resolve(result);
     },
     remove: (target) => {
-      driver.meanwhile('remove');
+      driver.beforeEffect('remove');
       driver.writes.push(`- remove ${JSON.stringify(target)}`);
       switch (target.kind) {
         case 'vrgWork': {
-          const work = world.works[target.cluster as Name];
+          const work = world.works[target.cluster as ModelClusterName];
           if (work !== undefined) work.deleting = true;
           break;
         }
@@ -130,56 +137,60 @@ export function drive(world: World, options: { ticks?: number } = {}): Driver {
       }
       return Promise.resolve({ kind: 'Requested' });
     },
-    store: () => Promise.resolve(askStore(world)),
+    store: () => Promise.resolve(queryModelStore(world)),
     record: (annotations, status) => {
-      driver.meanwhile('record');
-      recordOn(world, annotations);
-      take(status);
+      driver.beforeEffect('record');
+      recordAnnotations(world, annotations);
+      recordUpdate(status);
       return Promise.resolve();
     },
-    mirror: take,
+    mirror: recordUpdate,
     release: () => {
       world.released = true;
       return Promise.resolve();
     },
     wait: (ms) => {
-      driver.meanwhile('wait');
+      driver.beforeEffect('wait');
       world.now += ms ?? 0;
       driver.idle = ms === undefined;
       return Promise.resolve();
     },
-    rest: (state) => {
+    checkpoint: (state) => {
       // State is serialized as JSON when the workflow continues as new.
       Object.assign(state, JSON.parse(JSON.stringify(state)));
       return Promise.resolve();
     },
     desired,
     retiring: () => (world.deleting ? { reason: 'deleted', seal: '' } : undefined),
-    words: () => driver.words.splice(0),
+    takeManualRequests: () => driver.words.splice(0),
   };
-  const open = (): Life =>
-    openLife(effects, { namespace: 'app', name: 'app', uid: world.uid }, unknownPlacement());
-  driver.life = open();
+  const open = (): PlacementContext =>
+    createPlacementContext(
+      effects,
+      { namespace: 'app', name: 'app', uid: world.uid },
+      initialPlacementState(),
+    );
+  driver.placement = open();
   return driver;
 }
 
-export const describe = ({ life, world, writes, events }: Driver): string =>
+export const dumpDriverState = ({ placement, world, writes, events }: PlacementDriver): string =>
   JSON.stringify(
     {
-      running: life.state.running?.record,
-      index: life.state.running?.index,
-      part: life.state.running?.part,
-      waiting: life.waiting,
-      request: life.request,
-      paused: life.state.paused,
-      stuck: life.state.stuck,
+      running: placement.state.running?.record,
+      index: placement.state.running?.index,
+      part: placement.state.running?.part,
+      waiting: placement.waiting,
+      request: placement.request,
+      paused: placement.state.paused,
+      stuck: placement.state.stuck,
       works: world.works,
       decision: world.decision,
       clusters: world.clusters,
       violations: world.violations,
       spec: world.spec,
       generation: world.generation,
-      handled: life.state.handled,
+      handled: placement.state.handled,
       events,
       writes: writes.slice(-25),
     },

@@ -1,39 +1,39 @@
 /** Edits the spec while a plan runs (P9): every kind of edit before and after each step, and random edits. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { withUpdate } from '../../../workflows/placement/backlog.js';
-import { Lost, type Driver } from './driver.js';
+import { appendStatusUpdate } from '../../../workflows/placement/backlog.js';
+import { WorkflowLostError, type PlacementDriver } from './driver.js';
 import {
-  after,
-  DEPLOY,
-  failover,
+  driverAfter,
+  DEPLOY_SPEC,
+  failoverSpec,
   hasAllLines,
-  interrupted,
-  relocate,
-  SCENES,
-  settle,
-  standing,
-  test,
-  wholeOn,
-  type Spec,
+  interruptAtEachEffect,
+  relocateSpec,
+  PLACEMENT_SCENARIOS,
+  runUntilStable,
+  summarizePlacement,
+  testFailoverSpec,
+  healthyOn,
+  type PartialPlacementSpec,
 } from './scenes.js';
-import { CLUSTERS, type Name } from './world.js';
+import { CLUSTERS, type ModelClusterName } from './world.js';
 
 const EDITS = CLUSTERS.flatMap((to) =>
-  [failover(to), relocate(to)].map((spec) => [spec.action, to, spec] as const),
+  [failoverSpec(to), relocateSpec(to)].map((spec) => [spec.action, to, spec] as const),
 );
 
-describe.each(Object.entries(SCENES))('before each effect of a %s', (name, { open }) => {
+describe.each(Object.entries(PLACEMENT_SCENARIOS))('before each effect of a %s', (name, { open }) => {
   it.each(EDITS)(
     'a %s to %s leaves the application healthy there (Ramen 398, 470, 1446, 2040) [P4.3] [P4.4] [P9.3]',
     async (action, to, spec) => {
-      for await (const { driver, at } of interrupted(open, (struck) => struck.ask(spec))) {
+      for await (const { driver, at } of interruptAtEachEffect(open, (target) => target.setSpec(spec))) {
         // Skip the cases where nothing was deployed yet or a test is still running. Different rules apply to them.
-        if (driver.life.state.home === undefined || driver.step() === 'T1') {
+        if (driver.placement.state.home === undefined || driver.step() === 'T1') {
           expect(at).toMatch(/^(idle|T1), before effect [01]:/);
           continue;
         }
-        expect(standing(driver.world), at).toEqual(wholeOn(to));
+        expect(summarizePlacement(driver.world), at).toEqual(healthyOn(to));
         if (action === 'Relocate' && ['deploy', 'relocate', 'turn'].includes(name))
           expect(hasAllLines(driver.world, to), at).toBe(true);
       }
@@ -41,8 +41,8 @@ describe.each(Object.entries(SCENES))('before each effect of a %s', (name, { ope
   );
 
   it('a deletion finishes the plan first and leaves at most one workload [P9.3] [P12.1]', async () => {
-    for await (const { driver, at } of interrupted(open, ({ world }) => (world.deleting = true))) {
-      const { workloads, ...rest } = standing(driver.world);
+    for await (const { driver, at } of interruptAtEachEffect(open, ({ world }) => (world.deleting = true))) {
+      const { workloads, ...rest } = summarizePlacement(driver.world);
       expect(rest, at).toMatchObject({ manifests: [], primaries: [], claims: [], violations: [] });
       expect(name === 'deploy' ? [0, 1] : [1], at).toContain(workloads.length);
     }
@@ -50,49 +50,55 @@ describe.each(Object.entries(SCENES))('before each effect of a %s', (name, { ope
 });
 
 it('reverts a test failover before any of its effects [P8.3]', async () => {
-  const open = async (): Promise<Driver> => {
-    const driver = await after();
-    driver.ask(test('west'));
+  const open = async (): Promise<PlacementDriver> => {
+    const driver = await driverAfter();
+    driver.setSpec(testFailoverSpec('west'));
     return driver;
   };
-  for await (const { driver, at } of interrupted(open, (struck) => struck.ask(DEPLOY)))
-    expect(standing(driver.world), at).toEqual(wholeOn('east'));
+  for await (const { driver, at } of interruptAtEachEffect(open, (target) => target.setSpec(DEPLOY_SPEC)))
+    expect(summarizePlacement(driver.world), at).toEqual(healthyOn('east'));
 });
 
 it('recreates a missing MaintenanceMode claim [P14.3]', async () => {
-  for await (const { driver, at } of interrupted(SCENES.failover.open, ({ world }) => (world.claims = {})))
-    expect(standing(driver.world), at).toEqual(wholeOn('west'));
+  for await (const { driver, at } of interruptAtEachEffect(
+    PLACEMENT_SCENARIOS.failover.open,
+    ({ world }) => (world.claims = {}),
+  ))
+    expect(summarizePlacement(driver.world), at).toEqual(healthyOn('west'));
 });
 
-it.each(Object.entries(SCENES))('a %s waits for slow agents [P4.3] [P4.4]', async (_, { open, end }) => {
-  const driver = await open();
-  const { meanwhile } = driver;
-  let effects = 0;
-  driver.meanwhile = (what) => {
-    effects += 1;
-    for (const cluster of Object.values(driver.world.clusters)) cluster.lazy = effects % 12 !== 0;
-    meanwhile(what);
-  };
-  await settle(driver);
-  expect(standing(driver.world)).toEqual(wholeOn(end));
-});
+it.each(Object.entries(PLACEMENT_SCENARIOS))(
+  'a %s waits for slow agents [P4.3] [P4.4]',
+  async (_, { open, end }) => {
+    const driver = await open();
+    const { beforeEffect } = driver;
+    let effects = 0;
+    driver.beforeEffect = (what) => {
+      effects += 1;
+      for (const cluster of Object.values(driver.world.clusters)) cluster.lazy = effects % 12 !== 0;
+      beforeEffect(what);
+    };
+    await runUntilStable(driver);
+    expect(summarizePlacement(driver.world)).toEqual(healthyOn(end));
+  },
+);
 
 it('keeps the retained decision until a fresh read shows that the target is Ready [P4.3]', async () => {
-  const driver = await SCENES.failover.open();
+  const driver = await PLACEMENT_SCENARIOS.failover.open();
   await driver.until('F8', () => driver.step() === 'F8');
   // The hub has not noticed the outage, so the view of west still appears healthy.
-  const { meanwhile, world } = driver;
+  const { beforeEffect, world } = driver;
   world.clusters.west.alive = false;
-  driver.meanwhile = (what) => {
-    meanwhile(what);
+  driver.beforeEffect = (what) => {
+    beforeEffect(what);
     world.clusters.west.available = true;
   };
-  for (let looks = 0; looks < 30; looks += 1) await driver.look();
+  for (let reconciles = 0; reconciles < 30; reconciles += 1) await driver.reconcile();
   expect([driver.step(), world.decision.retained]).toEqual(['F9', ['east']]);
 });
 
 it('polls at most 300 times while the old primary is unavailable for a day (Ramen 175) [P11.1]', async () => {
-  const driver = await SCENES.failover.open();
+  const driver = await PLACEMENT_SCENARIOS.failover.open();
   const { world } = driver;
   world.clusters.east.alive = false;
   await driver.until('F8', () => driver.step() === 'F8');
@@ -101,39 +107,46 @@ it('polls at most 300 times while the old primary is unavailable for a day (Rame
   expect(driver.updates.length - updates).toBe(1);
 });
 
-type Happening = { after: number } & ({ ask: Spec } | { toggle: Name } | { isLost: true });
+type RandomEvent = { after: number } & (
+  | { ask: PartialPlacementSpec }
+  | { toggle: ModelClusterName }
+  | { isLost: true }
+);
 const cluster = fc.constantFrom(...CLUSTERS);
 const later = fc.nat(25);
-const happening: fc.Arbitrary<Happening> = fc.oneof(
+const randomEvent: fc.Arbitrary<RandomEvent> = fc.oneof(
   {
     weight: 6,
     arbitrary: fc.record({
       after: later,
-      ask: fc.constantFrom(DEPLOY, ...CLUSTERS.flatMap((to) => [failover(to), relocate(to), test(to)])),
+      ask: fc.constantFrom(
+        DEPLOY_SPEC,
+        ...CLUSTERS.flatMap((to) => [failoverSpec(to), relocateSpec(to), testFailoverSpec(to)]),
+      ),
     }),
   },
   { weight: 2, arbitrary: fc.record({ after: later, toggle: cluster }) },
   { weight: 1, arbitrary: fc.record({ after: later, isLost: fc.constant(true as const) }) },
 );
 
-async function play(happenings: readonly Happening[]): Promise<Driver> {
-  const driver = await after();
-  const { meanwhile, world } = driver;
-  const left = [...happenings];
+async function play(randomEvents: readonly RandomEvent[]): Promise<PlacementDriver> {
+  const driver = await driverAfter();
+  const { beforeEffect, world } = driver;
+  const left = [...randomEvents];
   let waited = 0;
-  driver.meanwhile = (what) => {
-    meanwhile(what);
+  driver.beforeEffect = (what) => {
+    beforeEffect(what);
     if (waited++ < (left[0]?.after ?? Infinity)) return;
     waited = 0;
     const next = left.shift();
     if (next === undefined) return;
-    if ('ask' in next) driver.ask(next.ask);
+    if ('ask' in next) driver.setSpec(next.ask);
     else if ('toggle' in next) world.clusters[next.toggle].alive = !world.clusters[next.toggle].alive;
-    else throw new Lost();
+    else throw new WorkflowLostError();
   };
   await driver.until('all random events', () => left.length === 0);
   for (const name of CLUSTERS) world.clusters[name].alive = true;
-  await settle(driver);
+  await runUntilStable(driver);
   return driver;
 }
 
@@ -142,20 +155,20 @@ it(
   { timeout: 1_800_000 },
   async () => {
     const property = fc.asyncProperty(
-      fc.array(happening, { minLength: 1, maxLength: 10 }),
+      fc.array(randomEvent, { minLength: 1, maxLength: 10 }),
       cluster,
-      async (happenings, to) => {
-        const driver = await play(happenings);
+      async (randomEvents, to) => {
+        const driver = await play(randomEvents);
         if (driver.step() === 'T1') {
-          driver.ask(failover(driver.life.state.running?.record.target as Name));
-          await settle(driver);
+          driver.setSpec(failoverSpec(driver.placement.state.running?.record.target as ModelClusterName));
+          await runUntilStable(driver);
         }
-        driver.ask(relocate(to));
-        await settle(driver);
-        const found = standing(driver.world);
+        driver.setSpec(relocateSpec(to));
+        await runUntilStable(driver);
+        const found = summarizePlacement(driver.world);
         // A second failover before the first sync is allowed. The user is warned about the data loss.
         const violations = found.violations.filter((violation) => !violation.includes('while it copied'));
-        expect({ ...found, violations }, driver.writes.slice(-30).join('\n')).toEqual(wholeOn(to));
+        expect({ ...found, violations }, driver.writes.slice(-30).join('\n')).toEqual(healthyOn(to));
       },
     );
     const cases = process.env.DROVER_PLACEMENT_CASES;
@@ -164,12 +177,15 @@ it(
 );
 
 it('loses no step or Event when status updates are batched [P10.1]', async () => {
-  const { updates } = await after(failover('west'), relocate('east'));
-  const told = (all: typeof updates) => [
+  const { updates } = await driverAfter(failoverSpec('west'), relocateSpec('east'));
+  const summarize = (all: typeof updates) => [
     all.map((one) => `${one.phase} ${one.progression}`).filter((line, n, lines) => line !== lines[n - 1]),
     all.flatMap(({ events = [] }) => events),
   ];
-  const backlog = updates.reduce<typeof updates>((backlog, update) => withUpdate(backlog, update, ''), []);
-  expect(told(backlog)).toEqual(told(updates));
+  const backlog = updates.reduce<typeof updates>(
+    (backlog, update) => appendStatusUpdate(backlog, update, ''),
+    [],
+  );
+  expect(summarize(backlog)).toEqual(summarize(updates));
   expect(backlog.length).toBeLessThan(updates.length);
 });

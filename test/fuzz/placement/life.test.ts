@@ -1,14 +1,14 @@
 import { describe as group, expect, it } from 'vitest';
-import { drive } from './driver.js';
-import type { Driver } from './driver.js';
-import { newWorld } from './world.js';
+import { createPlacementDriver } from './driver.js';
+import type { PlacementDriver } from './driver.js';
+import { createPlacementWorld } from './world.js';
 
-const deployed = async (): Promise<Driver> => {
-  const driver = drive(newWorld());
-  await driver.rest();
+const deployed = async (): Promise<PlacementDriver> => {
+  const driver = createPlacementDriver(createPlacementWorld());
+  await driver.runUntilIdle();
   return driver;
 };
-const path = ({ updates }: Driver): string[] =>
+const phaseTrace = ({ updates }: PlacementDriver): string[] =>
   updates
     .map(({ phase, progression }) => `${phase ?? '-'}/${progression ?? '-'}`)
     .filter((text, index, all) => text !== all[index - 1]);
@@ -20,7 +20,7 @@ group('a placement', () => {
     expect(world.decision).toMatchObject({ current: 'east', retained: [] });
     expect(world.works.east?.replicationState).toBe('primary');
     expect(world.works.west?.replicationState).toBe('secondary');
-    expect(path(driver)).toEqual([
+    expect(phaseTrace(driver)).toEqual([
       'Initiating/-',
       'Deploying/CreatingMW',
       'Deploying/UpdatingPlRule',
@@ -39,12 +39,12 @@ group('a placement', () => {
   it('polls for the first sync for one minute, then slows its views and becomes idle [P3.6]', async () => {
     const driver = await deployed();
     driver.world.clusters.west.isUnsynced = true;
-    driver.ask({ action: 'Failover', failoverCluster: 'west' });
-    await driver.until('the failover to finish', () => driver.life.state.last?.target === 'west');
+    driver.setSpec({ action: 'Failover', failoverCluster: 'west' });
+    await driver.until('the failover to finish', () => driver.placement.state.last?.target === 'west');
     const ended = driver.world.now;
-    await driver.look();
+    await driver.reconcile();
     expect(driver).toMatchObject({ idle: false, lastObserved: { pace: 'untilProtected' } });
-    await driver.rest();
+    await driver.runUntilIdle();
     expect(driver.lastObserved?.pace).toBe('slow');
     expect((driver.lastObserved?.at ?? 0) - ended).toBe(60_000);
   });
@@ -55,14 +55,14 @@ group('a placement', () => {
     const conditions = () => driver.updates.at(-1)?.conditions;
     const edit = async (): Promise<void> => {
       Object.assign(world.works.west ?? {}, { action: 'Relocate' });
-      await driver.look();
+      await driver.reconcile();
     };
     world.clusters.east.lazy = true;
     world.clusters.west.lazy = true;
     await edit();
     const { now } = world;
     world.placementMarked = false;
-    await driver.look();
+    await driver.reconcile();
     expect(world.placementMarked).toBe(true);
     world.now = now;
     await edit();
@@ -71,7 +71,7 @@ group('a placement', () => {
       message: expect.stringContaining('action in the ManifestWork of west was changed'),
     });
     world.clusters.west.lazy = false;
-    await driver.rest();
+    await driver.runUntilIdle();
     expect(world.works.west?.action).toBe('');
     expect(conditions()).toMatchObject({ Stuck: { status: 'False' }, Progressing: { reason: 'Idle' } });
   });
@@ -82,22 +82,22 @@ group('a placement', () => {
     const conditions = () => driver.updates.at(-1)?.conditions;
     west.lazy = true;
     Object.assign(west.vrg ?? {}, { state: 'Unknown' });
-    await driver.look();
+    await driver.reconcile();
     expect(conditions()).toMatchObject({
       PeerReady: { status: 'False', message: 'spec secondary, state Unknown' },
       Stuck: { status: 'False' },
     });
-    await driver.look();
+    await driver.reconcile();
     expect(conditions()?.Stuck?.reason).toBe('TargetNotSecondary');
     Object.assign(west.vrg ?? {}, { state: 'Secondary' });
-    await driver.rest();
+    await driver.runUntilIdle();
     expect(conditions()).toMatchObject({ PeerReady: { status: 'True' }, Stuck: { status: 'False' } });
   });
 
   it("warns of possible volume loss when the primary's decision is removed [P3.8] [P4.4]", async () => {
     const driver = await deployed();
     delete driver.world.decision.current;
-    await driver.look();
+    await driver.reconcile();
     expect(driver.events.at(-1)).toMatch(
       /^DRPCDriftRepaired: .* from east meanwhile, its volumes were deleted/,
     );
@@ -108,24 +108,24 @@ group('a placement', () => {
     ['R4', { action: 'Relocate', preferredCluster: 'west' }],
   ] as const)('is not Available when it is adopted at %s [P10.2] [P13.3]', async (step, spec) => {
     const driver = await deployed();
-    driver.ask(spec);
+    driver.setSpec(spec);
     await driver.until(step, () => driver.step() === step);
     driver.restart();
     driver.updates.length = 0;
-    await driver.look();
+    await driver.reconcile();
     const first = driver.updates.find(({ conditions }) => conditions.Available !== undefined);
     expect(first?.conditions.Available?.status).toBe('False');
-    await driver.rest();
+    await driver.runUntilIdle();
     expect(driver.updates.at(-1)?.conditions.Available?.status).toBe('True');
   });
 
   it('slows both views during a long test failover [P3.6]', async () => {
     const driver = await deployed();
-    driver.ask({ action: 'Failover', failoverCluster: 'west', dryRun: true });
+    driver.setSpec({ action: 'Failover', failoverCluster: 'west', dryRun: true });
     await driver.until('the test', () => driver.step() === 'T1');
     expect(driver.lastObserved?.slowed).toBeUndefined();
     driver.world.now += 3_600_000;
-    await driver.look();
+    await driver.reconcile();
     expect(driver.lastObserved?.slowed).toEqual(['east', 'west']);
   });
 
@@ -133,11 +133,11 @@ group('a placement', () => {
     const driver = await deployed();
     const { world } = driver;
     driver.updates.length = 0;
-    driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
-    await driver.rest();
+    driver.setSpec({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
+    await driver.runUntilIdle();
     expect(world.decision).toMatchObject({ current: 'west', retained: [] });
     expect(world.works.east).toMatchObject({ replicationState: 'secondary', action: 'Failover' });
-    expect(path(driver)).toEqual([
+    expect(phaseTrace(driver)).toEqual([
       'Initiating/CheckingFailoverPrerequisites',
       'FailingOver/CheckingFailoverPrerequisites',
       'FailingOver/WaitForStorageMaintenanceActivation',
@@ -159,9 +159,9 @@ group('a placement', () => {
     const { world } = driver;
     world.clusters.east.alive = false;
     world.clusters.east.available = false;
-    driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
+    driver.setSpec({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
     await driver.until('F8', () => driver.step() === 'F8');
-    for (let n = 0; n < 60; n += 1) await driver.look();
+    for (let n = 0; n < 60; n += 1) await driver.reconcile();
     expect(driver.updates.at(-1)).toMatchObject({
       phase: 'FailedOver',
       progression: 'Cleaning Up',
@@ -174,7 +174,7 @@ group('a placement', () => {
     });
     expect(world.decision).toMatchObject({ current: 'west', retained: ['east'] });
     world.clusters.east.alive = true;
-    await driver.rest();
+    await driver.runUntilIdle();
     expect(world.decision).toMatchObject({ current: 'west', retained: [] });
     expect(world.violations).toEqual([]);
   });
@@ -184,17 +184,17 @@ group('a placement', () => {
     const { world } = driver;
     world.clusters.east.alive = false;
     world.clusters.east.available = false;
-    driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
-    await driver.until('the wait', () => driver.life.waiting?.reason === 'WaitingForOldHome');
-    const secondsOfLook = async (): Promise<number> => {
+    driver.setSpec({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
+    await driver.until('the wait', () => driver.placement.waiting?.reason === 'WaitingForOldHome');
+    const secondsPerReconcile = async (): Promise<number> => {
       const before = world.now;
-      await driver.look();
+      await driver.reconcile();
       return Math.round((world.now - before) / 1000);
     };
-    expect(await secondsOfLook()).toBe(60);
-    driver.ask({ action: 'Failover', failoverCluster: 'east', preferredCluster: 'east' });
-    await driver.until('the request', () => driver.life.request !== undefined);
-    expect(await secondsOfLook()).toBeLessThanOrEqual(10);
+    expect(await secondsPerReconcile()).toBe(60);
+    driver.setSpec({ action: 'Failover', failoverCluster: 'east', preferredCluster: 'east' });
+    await driver.until('the request', () => driver.placement.request !== undefined);
+    expect(await secondsPerReconcile()).toBeLessThanOrEqual(10);
   });
 
   it('resumes fast polling when the old primary returns after a day [P3.6] [P11.1]', async () => {
@@ -202,62 +202,62 @@ group('a placement', () => {
     const { world } = driver;
     world.clusters.east.alive = false;
     world.clusters.east.available = false;
-    driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
-    await driver.until('the wait', () => driver.life.waiting?.reason === 'WaitingForOldHome');
+    driver.setSpec({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
+    await driver.until('the wait', () => driver.placement.waiting?.reason === 'WaitingForOldHome');
     world.now += 86_400_000;
     // The cluster is available again but has not applied anything yet.
     world.clusters.east.available = true;
-    driver.meanwhile = () => undefined;
+    driver.beforeEffect = () => undefined;
     const before = world.now;
-    await driver.look();
-    await driver.look();
-    expect(driver.life.waiting?.reason).toBe('WorkNotApplied');
+    await driver.reconcile();
+    await driver.reconcile();
+    expect(driver.placement.waiting?.reason).toBe('WorkNotApplied');
     expect(world.now - before).toBeLessThan(5000);
   });
 
   it('reacts promptly if a failover is reversed while it writes the decision [P9.3] [P11.1]', async () => {
     const driver = await deployed();
-    const { world, meanwhile } = driver;
-    let askedAt: number | undefined;
-    driver.meanwhile = (what) => {
-      meanwhile(what);
-      if (askedAt !== undefined || driver.step() !== 'F7' || what !== 'write decision') return;
-      askedAt = world.now;
-      driver.ask({ action: 'Failover', failoverCluster: 'east', preferredCluster: 'east' });
+    const { world, beforeEffect } = driver;
+    let requestedAt: number | undefined;
+    driver.beforeEffect = (what) => {
+      beforeEffect(what);
+      if (requestedAt !== undefined || driver.step() !== 'F7' || what !== 'write decision') return;
+      requestedAt = world.now;
+      driver.setSpec({ action: 'Failover', failoverCluster: 'east', preferredCluster: 'east' });
     };
-    driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
+    driver.setSpec({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
     await driver.until(
       'the failover back to east',
-      () => driver.life.state.running?.record.target === 'east',
+      () => driver.placement.state.running?.record.target === 'east',
     );
-    expect(world.now - (askedAt ?? 0)).toBeLessThan(10_000);
+    expect(world.now - (requestedAt ?? 0)).toBeLessThan(10_000);
   });
 
   it('records the result again if the hub is rolled back to the last wait of a failover [P3.8]', async () => {
     const driver = await deployed();
     const { world } = driver;
-    driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
+    driver.setSpec({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
     await driver.until('F9', () => driver.step() === 'F9');
     const before = { ...world.annotations };
-    await driver.rest();
+    await driver.runUntilIdle();
     const ended = { ...world.annotations };
     Object.assign(world.annotations, before);
     driver.updates.length = 0;
-    await driver.look();
+    await driver.reconcile();
     expect(world.annotations).toEqual(ended);
-    expect(path(driver)).toEqual(['FailedOver/Completed']);
+    expect(phaseTrace(driver)).toEqual(['FailedOver/Completed']);
   });
 
   it('writes each manifest once in a failover, and verifies the decision from the write response [P3.1] [P6.1]', async () => {
     const driver = await deployed();
-    const { meanwhile } = driver;
+    const { beforeEffect } = driver;
     const effects: string[] = [];
-    driver.meanwhile = (what) => {
+    driver.beforeEffect = (what) => {
       effects.push(`${driver.step() ?? '-'} ${what}`);
-      meanwhile(what);
+      beforeEffect(what);
     };
-    driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
-    await driver.rest();
+    driver.setSpec({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east' });
+    await driver.runUntilIdle();
     expect(effects.filter((one) => one.endsWith('write vrg'))).toEqual(['F5 write vrg', 'F8 write vrg']);
     expect(effects.filter((one) => one.startsWith('F4'))).toEqual(['F4 write decision']);
   });
@@ -265,12 +265,12 @@ group('a placement', () => {
   it('relocates without data loss [P7.1] [P10.2]', async () => {
     const driver = await deployed();
     const { world } = driver;
-    for (let n = 0; n < 5; n += 1) driver.meanwhile('');
+    for (let n = 0; n < 5; n += 1) driver.beforeEffect('');
     driver.updates.length = 0;
-    driver.ask({ action: 'Relocate', preferredCluster: 'west' });
-    await driver.rest();
+    driver.setSpec({ action: 'Relocate', preferredCluster: 'west' });
+    await driver.runUntilIdle();
     expect(world.decision).toMatchObject({ current: 'west', retained: [] });
-    expect(path(driver)).toEqual([
+    expect(phaseTrace(driver)).toEqual([
       'Initiating/PreparingFinalSync',
       'Relocating/ClearingPlacement',
       'Relocating/RunningFinalSync',
@@ -292,17 +292,17 @@ group('a placement', () => {
   it('runs and reverts a test failover without demoting the primary [P8.1] [P8.3]', async () => {
     const driver = await deployed();
     const { world } = driver;
-    driver.ask({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east', dryRun: true });
+    driver.setSpec({ action: 'Failover', failoverCluster: 'west', preferredCluster: 'east', dryRun: true });
     await driver.until('T1', () => driver.step() === 'T1');
-    await driver.look();
+    await driver.reconcile();
     expect(world.works.east?.replicationState).toBe('primary');
     expect(world.works.west).toMatchObject({ replicationState: 'primary', dryRun: true, test: 'true' });
     expect(driver.updates.at(-1)).toMatchObject({
       phase: 'FailedOver',
       progression: 'TestingFailover',
     });
-    driver.ask({ preferredCluster: 'east' });
-    await driver.rest();
+    driver.setSpec({ preferredCluster: 'east' });
+    await driver.runUntilIdle();
     expect(world.decision).toMatchObject({ current: 'east', retained: [] });
     expect(world.works.west).toMatchObject({ replicationState: 'secondary', dryRun: false, test: 'false' });
     expect(driver.updates.at(-1)).toMatchObject({ phase: 'Deployed', progression: 'Completed' });
@@ -312,10 +312,10 @@ group('a placement', () => {
   it('promotes a test failover [P8.2]', async () => {
     const driver = await deployed();
     const { world } = driver;
-    driver.ask({ action: 'Failover', failoverCluster: 'west', dryRun: true });
+    driver.setSpec({ action: 'Failover', failoverCluster: 'west', dryRun: true });
     await driver.until('T1', () => driver.step() === 'T1');
-    driver.ask({ action: 'Failover', failoverCluster: 'west' });
-    await driver.rest();
+    driver.setSpec({ action: 'Failover', failoverCluster: 'west' });
+    await driver.runUntilIdle();
     expect(world.decision).toMatchObject({ current: 'west', retained: [] });
     expect(world.works.west).toMatchObject({ replicationState: 'primary', dryRun: false, test: 'false' });
     expect(world.violations).toEqual([]);
@@ -323,9 +323,9 @@ group('a placement', () => {
 
   it('rejects any other spec during a test failover, and explains how to end the test [P8.3]', async () => {
     const driver = await deployed();
-    driver.ask({ action: 'Failover', failoverCluster: 'west', dryRun: true });
+    driver.setSpec({ action: 'Failover', failoverCluster: 'west', dryRun: true });
     await driver.until('T1', () => driver.step() === 'T1');
-    driver.ask({ action: 'Relocate', preferredCluster: 'west' });
+    driver.setSpec({ action: 'Relocate', preferredCluster: 'west' });
     await driver.until('a rejection', () =>
       driver.events.some((event) => event.startsWith('DRPCRequestRefused')),
     );

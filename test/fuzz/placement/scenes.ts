@@ -1,22 +1,28 @@
 /** The actions that tests interrupt before each effect, and their expected end states. */
 import type { PlacementDesired } from '../../../workflows/placement/contract.js';
-import { drive, type Driver } from './driver.js';
-import { CLUSTERS, newWorld, type Name, type World } from './world.js';
+import { createPlacementDriver, type PlacementDriver } from './driver.js';
+import { CLUSTERS, createPlacementWorld, type ModelClusterName, type PlacementWorld } from './world.js';
 
-export type Spec = Partial<PlacementDesired>;
-export const failover = (to: Name): Spec => ({
+export type PartialPlacementSpec = Partial<PlacementDesired>;
+export const failoverSpec = (to: ModelClusterName): PartialPlacementSpec => ({
   action: 'Failover',
   failoverCluster: to,
   preferredCluster: 'east',
 });
-export const relocate = (to: Name): Spec => ({ action: 'Relocate', preferredCluster: to });
-export const test = (on: Name): Spec => ({ ...failover(on), dryRun: true });
-export const DEPLOY: Spec = { preferredCluster: 'east' };
+export const relocateSpec = (to: ModelClusterName): PartialPlacementSpec => ({
+  action: 'Relocate',
+  preferredCluster: to,
+});
+export const testFailoverSpec = (on: ModelClusterName): PartialPlacementSpec => ({
+  ...failoverSpec(on),
+  dryRun: true,
+});
+export const DEPLOY_SPEC: PartialPlacementSpec = { preferredCluster: 'east' };
 
 /** Reconciles until the placement is idle, is running a test failover, or is paused for the user. */
-export async function settle(driver: Driver): Promise<void> {
-  const isQuiet = (): boolean => {
-    const { paused, observed } = driver.life.state;
+export async function runUntilStable(driver: PlacementDriver): Promise<void> {
+  const isStable = (): boolean => {
+    const { paused, observed } = driver.placement.state;
     const { released, deleting, generation } = driver.world;
     return deleting
       ? released
@@ -24,74 +30,74 @@ export async function settle(driver: Driver): Promise<void> {
   };
   // Repeat, to handle changes that were made during the last reconcile.
   for (let round = 0; round < 3 && !driver.world.released; round += 1) {
-    await driver.look();
-    await driver.until('a stable state', isQuiet);
+    await driver.reconcile();
+    await driver.until('a stable state', isStable);
   }
 }
 
 /** Returns a driver whose placement has been deployed and has then executed these specs in order. */
-export async function after(...specs: Spec[]): Promise<Driver> {
-  const driver = drive(newWorld());
-  await settle(driver);
+export async function driverAfter(...specs: PartialPlacementSpec[]): Promise<PlacementDriver> {
+  const driver = createPlacementDriver(createPlacementWorld());
+  await runUntilStable(driver);
   for (const spec of specs) {
-    driver.ask(spec);
-    await settle(driver);
+    driver.setSpec(spec);
+    await runUntilStable(driver);
   }
   return driver;
 }
 
-const asking =
-  (spec: Spec, ...before: Spec[]) =>
-  async (): Promise<Driver> => {
-    const driver = await after(...before);
-    driver.ask(spec);
+const withPendingSpec =
+  (spec: PartialPlacementSpec, ...before: PartialPlacementSpec[]) =>
+  async (): Promise<PlacementDriver> => {
+    const driver = await driverAfter(...before);
+    driver.setSpec(spec);
     return driver;
   };
 
 /** Each action, requested but not started, and the cluster on which it must end. */
-export const SCENES = {
-  deploy: { open: () => Promise.resolve(drive(newWorld())), end: 'east' },
-  failover: { open: asking(failover('west')), end: 'west' },
-  relocate: { open: asking(relocate('west')), end: 'west' },
+export const PLACEMENT_SCENARIOS = {
+  deploy: { open: () => Promise.resolve(createPlacementDriver(createPlacementWorld())), end: 'east' },
+  failover: { open: withPendingSpec(failoverSpec('west')), end: 'west' },
+  relocate: { open: withPendingSpec(relocateSpec('west')), end: 'west' },
   turn: {
     open: async () => {
-      const driver = await asking(relocate('west'))();
+      const driver = await withPendingSpec(relocateSpec('west'))();
       await driver.until('R4', () => driver.step() === 'R4');
-      driver.ask(relocate('east'));
+      driver.setSpec(relocateSpec('east'));
       return driver;
     },
     end: 'east',
   },
-  promote: { open: asking(failover('west'), test('west')), end: 'west' },
-  revert: { open: asking(DEPLOY, test('west')), end: 'east' },
-} satisfies Record<string, { open: () => Promise<Driver>; end: Name }>;
+  promote: { open: withPendingSpec(failoverSpec('west'), testFailoverSpec('west')), end: 'west' },
+  revert: { open: withPendingSpec(DEPLOY_SPEC, testFailoverSpec('west')), end: 'east' },
+} satisfies Record<string, { open: () => Promise<PlacementDriver>; end: ModelClusterName }>;
 
 /** Runs an action once for each of its effects, and interrupts it just before that effect. */
-export async function* interrupted(
-  open: () => Promise<Driver>,
-  interrupt: (driver: Driver) => void,
-): AsyncGenerator<{ driver: Driver; at: string }> {
+export async function* interruptAtEachEffect(
+  open: () => Promise<PlacementDriver>,
+  interrupt: (driver: PlacementDriver) => void,
+): AsyncGenerator<{ driver: PlacementDriver; at: string }> {
   for (let nth = 0; ; nth += 1) {
     const driver = await open();
-    const { meanwhile } = driver;
-    const struck: string[] = [];
+    const { beforeEffect } = driver;
+    const interruptions: string[] = [];
     let effects = 0;
-    driver.meanwhile = (what) => {
-      meanwhile(what);
+    driver.beforeEffect = (what) => {
+      beforeEffect(what);
       if (effects++ !== nth) return;
-      struck.push(`${driver.step() ?? 'idle'}, before effect ${nth}: ${what}`);
+      interruptions.push(`${driver.step() ?? 'idle'}, before effect ${nth}: ${what}`);
       interrupt(driver);
     };
-    await settle(driver);
-    const [at] = struck;
+    await runUntilStable(driver);
+    const [at] = interruptions;
     if (at === undefined) return;
-    await settle(driver);
+    await runUntilStable(driver);
     yield { driver, at };
   }
 }
 
 /** Where the application is, according to the manifests, VRGs, workloads and decisions. */
-export const standing = ({ works, clusters, decision, violations, claims }: World) => ({
+export const summarizePlacement = ({ works, clusters, decision, violations, claims }: PlacementWorld) => ({
   manifests: CLUSTERS.filter((name) => works[name]?.replicationState === 'primary'),
   primaries: CLUSTERS.filter((name) => clusters[name].vrg?.state === 'Primary'),
   workloads: CLUSTERS.filter((name) => clusters[name].workload),
@@ -101,7 +107,7 @@ export const standing = ({ works, clusters, decision, violations, claims }: Worl
 });
 
 /** The expected summary for an application that is healthy on one cluster. */
-export const wholeOn = (name: Name): ReturnType<typeof standing> => ({
+export const healthyOn = (name: ModelClusterName): ReturnType<typeof summarizePlacement> => ({
   manifests: [name],
   primaries: [name],
   workloads: [name],
@@ -111,5 +117,5 @@ export const wholeOn = (name: Name): ReturnType<typeof standing> => ({
 });
 
 /** Whether a cluster has every line that was ever written. */
-export const hasAllLines = ({ clusters, nextLine }: World, name: Name): boolean =>
+export const hasAllLines = ({ clusters, nextLine }: PlacementWorld, name: ModelClusterName): boolean =>
   clusters[name].lines.length === nextLine - 1;

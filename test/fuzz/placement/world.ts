@@ -3,15 +3,15 @@
  * and promote volumes, and lose data where real agents would (docs/dev/contracts/placement.md, P4.4). The model is the
  * test oracle and is independent of the product's logic.
  */
-import { compareTokens } from '../../../api/placement/token.js';
-import { ANNOTATIONS } from '../../../workflows/placement/plan.js';
-import { parsePlan } from '../../../api/placement/recorded-plan.js';
-import type { PlacementDesired, RecordedPlan, Token } from '../../../workflows/placement/contract.js';
+import { compareFencingTokens } from '../../../api/placement/token.js';
+import { RECORDED_ANNOTATIONS } from '../../../workflows/placement/plan.js';
+import { parseRecordedPlan } from '../../../api/placement/recorded-plan.js';
+import type { PlacementDesired, RecordedPlan, WriteToken } from '../../../workflows/placement/contract.js';
 import type {
   ClusterAnswer,
   HubFacts,
-  Mutation,
-  Observation,
+  PlacementMutation,
+  PlacementObservation,
   ObserveTask,
   StoreAnswer,
   VrgFacts,
@@ -20,18 +20,18 @@ import type {
 } from '../../../workflows/placement/contract-activities.js';
 
 export const CLUSTERS = ['east', 'west'] as const;
-export type Name = (typeof CLUSTERS)[number];
-const other = (name: string): Name => (name === 'east' ? 'west' : 'east');
+export type ModelClusterName = (typeof CLUSTERS)[number];
+const peerOf = (name: string): ModelClusterName => (name === 'east' ? 'west' : 'east');
 
 interface Work extends VrgWant {
   uid: string;
-  token: Token;
+  token: WriteToken;
   deleting: boolean;
   drpcUid: string;
 }
 
 interface Vrg extends VrgWant {
-  token: Token;
+  token: WriteToken;
   drpcUid: string;
   generation: number;
   observedGeneration: number;
@@ -43,8 +43,8 @@ interface Vrg extends VrgWant {
   clusterDataReady: boolean;
 }
 
-export interface Cluster {
-  name: Name;
+export interface ModelCluster {
+  name: ModelClusterName;
   /** Whether the cluster's agents are running and can reach the hub. */
   alive: boolean;
   /** Whether the hub considers the cluster available. This lags behind `alive`. */
@@ -64,16 +64,16 @@ export interface Cluster {
   view?: { vrg?: Vrg };
 }
 
-export interface World {
+export interface PlacementWorld {
   now: number;
-  clusters: Record<Name, Cluster>;
-  works: Partial<Record<Name, Work>>;
+  clusters: Record<ModelClusterName, ModelCluster>;
+  works: Partial<Record<ModelClusterName, Work>>;
   namespaceWorks: Set<string>;
-  decision: { current?: string; retained: string[]; token?: Token };
+  decision: { current?: string; retained: string[]; token?: WriteToken };
   placementMarked: boolean;
-  claims: Partial<Record<Name, string[]>>;
+  claims: Partial<Record<ModelClusterName, string[]>>;
   activated: boolean;
-  fenced: Partial<Record<Name, boolean>>;
+  fenced: Partial<Record<ModelClusterName, boolean>>;
   isMetro: boolean;
   annotations: Record<string, string>;
   spec: PlacementDesired;
@@ -81,7 +81,7 @@ export interface World {
   deleting: boolean;
   released: boolean;
   uid: string;
-  store: { known: boolean; primary?: { cluster: Name; at: string } };
+  store: { known: boolean; primary?: { cluster: ModelClusterName; at: string } };
   /** Invariant violations. Tests expect none. */
   violations: string[];
   nextLine: number;
@@ -93,8 +93,8 @@ export interface World {
   status?: { phase: string; progression: string };
 }
 
-export function newWorld(spec: Partial<PlacementDesired> = {}): World {
-  const cluster = (name: Name): Cluster => ({
+export function createPlacementWorld(spec: Partial<PlacementDesired> = {}): PlacementWorld {
+  const cluster = (name: ModelClusterName): ModelCluster => ({
     name,
     alive: true,
     available: true,
@@ -130,12 +130,12 @@ export function newWorld(spec: Partial<PlacementDesired> = {}): World {
   };
 }
 
-const iso = (world: World): string => new Date(world.now).toISOString();
+const iso = (world: PlacementWorld): string => new Date(world.now).toISOString();
 
 /* ------------------------------------------------------------------ agents */
 
 /** The work agent. Applies the ManifestWork, and never removes an annotation. */
-export function applyWork(world: World, name: Name): void {
+export function applyWork(world: PlacementWorld, name: ModelClusterName): void {
   const cluster = world.clusters[name];
   const work = world.works[name];
   if (!cluster.alive || cluster.lazy || work === undefined) return;
@@ -179,7 +179,7 @@ export function applyWork(world: World, name: Name): void {
 }
 
 /** The VRG agent. */
-export function reconcileVrg(world: World, name: Name): void {
+export function reconcileVrg(world: PlacementWorld, name: ModelClusterName): void {
   const cluster = world.clusters[name];
   const { vrg } = cluster;
   if (!cluster.alive || cluster.lazy || vrg === undefined) return;
@@ -213,7 +213,7 @@ export function reconcileVrg(world: World, name: Name): void {
   vrg.prepared = false;
   vrg.synced = false;
   vrg.clusterDataReady = true;
-  const peer = world.clusters[other(name)];
+  const peer = world.clusters[peerOf(name)];
   const doesResync = vrg.action === 'Failover' || vrg.test === 'true';
   if (doesResync) {
     if (cluster.workload || vrg.dataProtected) return;
@@ -241,7 +241,7 @@ export function reconcileVrg(world: World, name: Name): void {
 }
 
 /** GitOps. Runs the workload on every cluster that has a decision, including a retained one. */
-export function reconcileWorkload(world: World, name: Name): void {
+export function reconcileWorkload(world: PlacementWorld, name: ModelClusterName): void {
   const cluster = world.clusters[name];
   // If there is no PlacementDecision, GitOps removes nothing.
   if (!cluster.alive || world.decision.token === undefined) return;
@@ -263,7 +263,7 @@ export function reconcileWorkload(world: World, name: Name): void {
 }
 
 /** The application writes a line, and the storage replicates it. */
-export function writeAndSync(world: World, name: Name): void {
+export function writeAndSync(world: PlacementWorld, name: ModelClusterName): void {
   const cluster = world.clusters[name];
   const { vrg } = cluster;
   if (!cluster.alive || vrg?.replicationState !== 'primary' || vrg.state !== 'Primary') return;
@@ -271,19 +271,20 @@ export function writeAndSync(world: World, name: Name): void {
     cluster.lines.push(world.nextLine);
     world.nextLine += 1;
   }
-  const peer = world.clusters[other(name)];
-  const takes = peer.alive && peer.vrg?.replicationState === 'secondary' && peer.vrg.state === 'Secondary';
-  if (takes && !vrg.dryRun) peer.lines = [...cluster.lines];
+  const peer = world.clusters[peerOf(name)];
+  const isReplicating =
+    peer.alive && peer.vrg?.replicationState === 'secondary' && peer.vrg.state === 'Secondary';
+  if (isReplicating && !vrg.dryRun) peer.lines = [...cluster.lines];
 }
 
-export function refreshView(world: World, name: Name): void {
+export function refreshView(world: PlacementWorld, name: ModelClusterName): void {
   const cluster = world.clusters[name];
   if (!cluster.alive) return;
   cluster.view = cluster.vrg === undefined ? {} : { vrg: { ...cluster.vrg } };
 }
 
 /** Runs every agent once on each cluster. */
-export function tick(world: World): void {
+export function tick(world: PlacementWorld): void {
   for (const name of CLUSTERS) {
     applyWork(world, name);
     reconcileVrg(world, name);
@@ -304,7 +305,7 @@ const condition = (isTrue: boolean, observedGeneration: number) => ({
   observedGeneration,
 });
 
-function factsOf(vrg: Vrg, { pvc, isUnsynced }: Cluster): VrgFacts {
+function toVrgFacts(vrg: Vrg, { pvc, isUnsynced }: ModelCluster): VrgFacts {
   const at = vrg.observedGeneration;
   return {
     uid: 'vrg',
@@ -336,15 +337,15 @@ function factsOf(vrg: Vrg, { pvc, isUnsynced }: Cluster): VrgFacts {
 }
 
 function answerFor(
-  world: World,
-  name: Name,
+  world: PlacementWorld,
+  name: ModelClusterName,
   { fresh, awaited }: Pick<ObserveTask, 'fresh' | 'awaited'>,
 ): ClusterAnswer {
   const cluster = world.clusters[name];
   const isFresh = fresh === 'both' || fresh.includes(name);
   if (isFresh) refreshView(world, name);
   const { view } = cluster;
-  const last = view?.vrg === undefined ? {} : { last: factsOf(view.vrg, cluster) };
+  const last = view?.vrg === undefined ? {} : { last: toVrgFacts(view.vrg, cluster) };
   if (!cluster.available) return { kind: 'Unknown', reason: 'NotAvailable', message: 'unavailable', ...last };
   if (isFresh && !cluster.alive)
     return { kind: 'Unknown', reason: 'NoAnswer', message: 'no answer', ...last };
@@ -352,20 +353,27 @@ function answerFor(
   const at = iso(world);
   if (view.vrg === undefined) return { kind: 'Absent', fresh: isFresh, at };
   const token = awaited[name];
-  const shows = token !== undefined && token !== '' && compareTokens(view.vrg.token, token) >= 0;
-  return { kind: 'Found', fresh: isFresh || shows, vrg: factsOf(view.vrg, cluster), at };
+  const hasAwaitedToken =
+    token !== undefined && token !== '' && compareFencingTokens(view.vrg.token, token) >= 0;
+  return { kind: 'Found', fresh: isFresh || hasAwaitedToken, vrg: toVrgFacts(view.vrg, cluster), at };
 }
 
-export function observe(world: World, task: Omit<ObserveTask, 'authority' | 'site'>): Observation {
-  const asked = task.clusters === 'both' ? [...CLUSTERS] : (task.clusters as Name[]);
+export function observe(
+  world: PlacementWorld,
+  task: Omit<ObserveTask, 'authority' | 'site'>,
+): PlacementObservation {
+  const requested = task.clusters === 'both' ? [...CLUSTERS] : (task.clusters as ModelClusterName[]);
   return {
     at: iso(world),
-    hub: hubOf(world, task),
-    clusters: Object.fromEntries(asked.map((name) => [name, answerFor(world, name, task)])),
+    hub: readHubFacts(world, task),
+    clusters: Object.fromEntries(requested.map((name) => [name, answerFor(world, name, task)])),
   };
 }
 
-function hubOf(world: World, { judge, isBrief }: Pick<ObserveTask, 'judge' | 'isBrief'>): HubFacts {
+function readHubFacts(
+  world: PlacementWorld,
+  { judge, isBrief }: Pick<ObserveTask, 'judge' | 'isBrief'>,
+): HubFacts {
   const { decision, annotations: a, generation } = world;
   const home = world.spec.action === 'Failover' && world.spec.dryRun === true ? judge?.home : undefined;
   const isRefused = home !== undefined && home === world.spec.failoverCluster;
@@ -376,9 +384,13 @@ function hubOf(world: World, { judge, isBrief }: Pick<ObserveTask, 'judge' | 'is
       deleting: world.deleting,
       conditions: {},
       ...world.status,
-      ...(a[ANNOTATIONS.plan] !== undefined && { plan: a[ANNOTATIONS.plan] }),
-      ...(a[ANNOTATIONS.lastAction] !== undefined && { lastAction: a[ANNOTATIONS.lastAction] }),
-      ...(a[ANNOTATIONS.lastCluster] !== undefined && { lastCluster: a[ANNOTATIONS.lastCluster] }),
+      ...(a[RECORDED_ANNOTATIONS.plan] !== undefined && { plan: a[RECORDED_ANNOTATIONS.plan] }),
+      ...(a[RECORDED_ANNOTATIONS.lastAction] !== undefined && {
+        lastAction: a[RECORDED_ANNOTATIONS.lastAction],
+      }),
+      ...(a[RECORDED_ANNOTATIONS.lastCluster] !== undefined && {
+        lastCluster: a[RECORDED_ANNOTATIONS.lastCluster],
+      }),
     },
     vrgNamespace: 'app',
     policy: {
@@ -409,7 +421,11 @@ function hubOf(world: World, { judge, isBrief }: Pick<ObserveTask, 'judge' | 'is
   };
 }
 
-function hubCluster(world: World, name: Name, isBrief: boolean): HubFacts['clusters'][string] {
+function hubCluster(
+  world: PlacementWorld,
+  name: ModelClusterName,
+  isBrief: boolean,
+): HubFacts['clusters'][string] {
   const work = world.works[name];
   const claims = isBrief ? [] : (world.claims[name] ?? []);
   return {
@@ -441,10 +457,14 @@ function hubCluster(world: World, name: Name, isBrief: boolean): HubFacts['clust
 }
 
 /** Whether any plan so far was a Failover, which may have two primaries (I1). */
-const mayHaveTwo = ({ plans }: World): boolean =>
+const mayHaveTwoPrimaries = ({ plans }: PlacementWorld): boolean =>
   plans.some(({ action, sequence }) => action === 'Failover' && sequence !== 'revert');
 
-export function writeHub(world: World, mutation: Mutation, token: Token | undefined): WriteResult {
+export function writeHub(
+  world: PlacementWorld,
+  mutation: PlacementMutation,
+  token: WriteToken | undefined,
+): WriteResult {
   switch (mutation.kind) {
     case 'namespace':
       world.namespaceWorks.add(mutation.cluster);
@@ -453,7 +473,7 @@ export function writeHub(world: World, mutation: Mutation, token: Token | undefi
       world.placementMarked = true;
       return { kind: 'Written' };
     case 'claim': {
-      const name = mutation.cluster as Name;
+      const name = mutation.cluster as ModelClusterName;
       world.claims[name] = [...new Set([...(world.claims[name] ?? []), mutation.replicationId])];
       return { kind: 'Written' };
     }
@@ -463,12 +483,12 @@ export function writeHub(world: World, mutation: Mutation, token: Token | undefi
     case 'decision':
       return writeDecision(world, mutation, token ?? '');
     case 'vrg':
-      checkPromotion(world, mutation.cluster as Name, mutation.want);
-      return writeWork(world, mutation.cluster as Name, mutation.want, token ?? '');
+      checkPromotion(world, mutation.cluster as ModelClusterName, mutation.want);
+      return writeWork(world, mutation.cluster as ModelClusterName, mutation.want, token ?? '');
     case 'adopt': {
-      const vrg = world.clusters[mutation.cluster as Name].view?.vrg;
+      const vrg = world.clusters[mutation.cluster as ModelClusterName].view?.vrg;
       if (vrg === undefined) return { kind: 'Missing', message: 'no view' };
-      return writeWork(world, mutation.cluster as Name, vrg, token ?? '');
+      return writeWork(world, mutation.cluster as ModelClusterName, vrg, token ?? '');
     }
     case 'fence':
     case 'drCluster':
@@ -477,10 +497,15 @@ export function writeHub(world: World, mutation: Mutation, token: Token | undefi
   }
 }
 
-function writeWork(world: World, name: Name, want: VrgWant, token: Token): WriteResult {
+function writeWork(
+  world: PlacementWorld,
+  name: ModelClusterName,
+  want: VrgWant,
+  token: WriteToken,
+): WriteResult {
   const before = world.works[name];
   if (before?.deleting === true) return { kind: 'Deleting', message: 'it is being deleted' };
-  if (before !== undefined && compareTokens(before.token, token) > 0)
+  if (before !== undefined && compareFencingTokens(before.token, token) > 0)
     return { kind: 'Superseded', token: before.token };
   world.uids += 1;
   const test = want.test ?? before?.test;
@@ -501,28 +526,29 @@ function writeWork(world: World, name: Name, want: VrgWant, token: Token): Write
     const work = world.works[each];
     return work?.replicationState === 'primary' && !work.dryRun;
   });
-  if (primaries.length > 1 && !mayHaveTwo(world)) world.violations.push('I1: two manifests are primary');
+  if (primaries.length > 1 && !mayHaveTwoPrimaries(world))
+    world.violations.push('I1: two manifests are primary');
   return { kind: 'Written' };
 }
 
 /** Checks I2 and P4.4b. */
-function checkPromotion(world: World, name: Name, want: VrgWant): void {
+function checkPromotion(world: PlacementWorld, name: ModelClusterName, want: VrgWant): void {
   const before = world.works[name];
   const plan = world.plans.at(-1);
-  const isFlagGoing =
+  const isClearingFlag =
     before?.replicationState === 'primary' &&
     want.replicationState === 'primary' &&
     (before.prepareForFinalSync || before.runFinalSync) &&
     !want.prepareForFinalSync &&
     !want.runFinalSync;
-  const stands = world.decision.current === name || world.decision.retained.includes(name);
-  if (isFlagGoing && !stands)
+  const hasDecision = world.decision.current === name || world.decision.retained.includes(name);
+  if (isClearingFlag && !hasDecision)
     world.violations.push(`P4.4b: the final sync flag of ${name} is cleared after its decision was removed`);
   if (want.replicationState !== 'primary' || before?.replicationState === 'primary') return;
   if (plan?.sequence === 'relocate' && plan.done === undefined) {
-    const old = world.clusters[other(name)];
-    const isHome = plan.home === plan.target;
-    const demoted = isHome ? world.clusters[name] : old;
+    const old = world.clusters[peerOf(name)];
+    const isSameCluster = plan.home === plan.target;
+    const demoted = isSameCluster ? world.clusters[name] : old;
     if (demoted.vrg?.state !== 'Secondary' || demoted.vrg.replicationState !== 'secondary')
       world.violations.push(`I2: ${name} is promoted before ${demoted.name} is Secondary`);
     if (world.works[old.name]?.replicationState === 'primary')
@@ -531,12 +557,12 @@ function checkPromotion(world: World, name: Name, want: VrgWant): void {
 }
 
 function writeDecision(
-  world: World,
+  world: PlacementWorld,
   { current, retained }: { current: string | null; retained: string[] },
-  token: Token,
+  token: WriteToken,
 ): WriteResult {
   const before = world.decision;
-  if (before.token !== undefined && compareTokens(before.token, token) > 0)
+  if (before.token !== undefined && compareFencingTokens(before.token, token) > 0)
     return { kind: 'Superseded', token: before.token };
   const had = CLUSTERS.filter((name) =>
     before.token === undefined
@@ -544,8 +570,8 @@ function writeDecision(
       : [before.current, ...before.retained].includes(name),
   );
   const has = [...retained, ...(current === null ? [] : [current])];
-  if (current !== null && !had.includes(current as Name)) {
-    const { vrg } = world.clusters[current as Name];
+  if (current !== null && !had.includes(current as ModelClusterName)) {
+    const { vrg } = world.clusters[current as ModelClusterName];
     const isReady = vrg?.replicationState === 'primary' && vrg.clusterDataReady;
     if (!isReady) world.violations.push(`I3: a decision names ${current}, which is not ready`);
   }
@@ -561,7 +587,7 @@ function writeDecision(
       );
     if (isUnflagged)
       world.violations.push(`P4.4a: the decision for ${name} is removed while it is an unflagged primary`);
-    const target = world.clusters[other(name)].vrg;
+    const target = world.clusters[peerOf(name)].vrg;
     if (
       before.retained.includes(name) &&
       !(target?.replicationState === 'primary' && target.state === 'Primary') &&
@@ -569,14 +595,14 @@ function writeDecision(
       !world.clusters[name].vrg?.dryRun
     )
       world.violations.push(
-        `I4: the retained decision for ${name} is removed while ${other(name)} is not Ready`,
+        `I4: the retained decision for ${name} is removed while ${peerOf(name)} is not Ready`,
       );
   }
   world.decision = { ...(current !== null && { current }), retained: [...retained], token };
-  return { kind: 'Written', decision: hubOf(world, {}).decision };
+  return { kind: 'Written', decision: readHubFacts(world, {}).decision };
 }
 
-export function askStore({ store }: World): StoreAnswer {
+export function queryModelStore({ store }: PlacementWorld): StoreAnswer {
   if (!store.known) return { kind: 'Unknown', message: 'no store responds' };
   if (store.primary === undefined) return { kind: 'None' };
   const { cluster, at } = store.primary;
@@ -589,12 +615,12 @@ export function askStore({ store }: World): StoreAnswer {
   };
 }
 
-export function recordOn(world: World, annotations: Record<string, string | null>): void {
+export function recordAnnotations(world: PlacementWorld, annotations: Record<string, string | null>): void {
   for (const [key, value] of Object.entries(annotations)) {
     if (value === null) delete world.annotations[key];
     else world.annotations[key] = value;
   }
-  const plan = parsePlan(annotations[ANNOTATIONS.plan] ?? undefined);
+  const plan = parseRecordedPlan(annotations[RECORDED_ANNOTATIONS.plan] ?? undefined);
   if (plan === undefined) return;
   world.plans.push(plan);
   if (plan.action === 'Failover') world.hasFailedOver = true;
@@ -602,14 +628,17 @@ export function recordOn(world: World, annotations: Record<string, string | null
 }
 
 /** Checks I5. */
-function checkEnd(world: World, { target, home, sequence }: RecordedPlan): void {
+function checkEnd(world: PlacementWorld, { target, home, sequence }: RecordedPlan): void {
   const { current } = world.decision;
   if (sequence === 'revert' ? current !== home : current !== target)
     world.violations.push(`I5: a plan to ${target} ended with the decision on ${current ?? 'nothing'}`);
 }
 
 /** Restores a new hub from a backup. The object keeps only its annotations and spec, and gets a new UID. */
-export function restoreHub(world: World, backup: Pick<World, 'annotations' | 'spec'> = world): void {
+export function restoreHub(
+  world: PlacementWorld,
+  backup: Pick<PlacementWorld, 'annotations' | 'spec'> = world,
+): void {
   const { annotations, spec } = backup;
   Object.assign(world, {
     annotations: { ...annotations },
@@ -624,7 +653,7 @@ export function restoreHub(world: World, backup: Pick<World, 'annotations' | 'sp
 }
 
 /** Takes a snapshot of the hub's etcd. @returns a function that restores the snapshot */
-export function snapshotHub(world: World): () => void {
+export function snapshotHub(world: PlacementWorld): () => void {
   const { annotations, spec, generation, works, claims, decision } = structuredClone(world);
   return () => void Object.assign(world, { annotations, spec, generation, works, claims, decision });
 }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { createLanes } from '../../../activities/task-flow/lanes.js';
-import { each, flow, task, thing, wait } from './thing.js';
+import { each, flow, task, defineThing, wait } from './thing.js';
 
 const done = wait('done', { until: () => true });
 const named = wait<{ names: string[] }>('named', { until: (c) => c.plan.names.length > 0 });
@@ -36,7 +36,7 @@ test('[F1.1] [F1.2] one error lists all problems of a definition', () => {
       ],
     }),
   ];
-  const define = () => thing({ tasks: [done] }, { flows });
+  const define = () => defineThing({ tasks: [done] }, { flows });
   for (const problem of [
     'tasks[0] is "unknown"',
     'to is "nowhere"',
@@ -52,11 +52,11 @@ test('[F1.1] [F1.2] one error lists all problems of a definition', () => {
 });
 
 test('[F3.8] a peer whose concurrency slots are full rejects calls without affecting other peers (ob-operator 37, 325, 326)', async () => {
-  const lanes = createLanes();
+  const slots = createLanes();
   let release = (): void => undefined;
   const gate = new Promise<void>((resolve) => (release = resolve));
-  const held = Array.from({ length: 8 }, () => lanes.run('dead', () => gate));
-  const tryIn = (lane: string) => lanes.run(lane, () => Promise.resolve('done'));
+  const held = Array.from({ length: 8 }, () => slots.run('dead', () => gate));
+  const tryIn = (peer: string) => slots.run(peer, () => Promise.resolve('done'));
   expect([await tryIn('dead'), await tryIn('other')]).toEqual([undefined, 'done']);
   release();
   await Promise.all(held);

@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { failed, pending, transient, unreachable } from 'drover/operator';
 import type { Attempt } from 'drover/operator';
-import { Rig } from './rig.js';
-import { DELETED, each, PAUSED, task, thing } from './thing.js';
+import { InterpreterDriver } from './rig.js';
+import { DELETED, each, PAUSED, task, defineThing } from './thing.js';
 
 const OUTCOMES = {
   done: undefined,
@@ -26,7 +26,7 @@ const shapes = fc.record({
     { failureStatus: 'running' },
   ),
 });
-const happenings = fc.oneof(
+const scriptEvents = fc.oneof(
   {
     weight: 14,
     arbitrary: fc.record({
@@ -53,7 +53,11 @@ const happenings = fc.oneof(
 );
 
 /** Builds a definition whose tasks record violations of the workflow's invariants. */
-function observed({ widths, parallel, onFailure }: typeof shapes extends fc.Arbitrary<infer T> ? T : never) {
+function createObservedDefinition({
+  widths,
+  parallel,
+  onFailure,
+}: typeof shapes extends fc.Arbitrary<infer T> ? T : never) {
   const world = {
     outcome: 'done' as keyof typeof OUTCOMES,
     failures: 0,
@@ -65,11 +69,11 @@ function observed({ widths, parallel, onFailure }: typeof shapes extends fc.Arbi
     const effect = `${c.status}/${name}/${c.item}`;
     const used = (keys.get(effect) ?? new Set<string>()).add(c.key);
     keys.set(effect, used);
-    if (used.size > 1 + world.failures + rig.answers.length)
+    if (used.size > 1 + world.failures + driver.answers.length)
       world.wrong.push(`${effect} has a new key without a failure or a rescue`);
-    if (rig.object.status?.status !== c.status)
+    if (driver.object.status?.status !== c.status)
       world.wrong.push(`${effect} runs before its status is written`);
-    if (rig.standing.blocked !== undefined) world.wrong.push(`${effect} runs during a pause`);
+    if (driver.standing.blocked !== undefined) world.wrong.push(`${effect} runs during a pause`);
     if (world.outcome === 'done') world.done.add(effect);
     if (world.outcome === 'failed') world.failures += 1;
     const outcome = OUTCOMES[world.outcome];
@@ -81,44 +85,44 @@ function observed({ widths, parallel, onFailure }: typeof shapes extends fc.Arbi
       ? one
       : each(`e${index}`, { items: () => ['x', 'y', 'z'].slice(0, width), parallel, tasks: [one] });
   });
-  const rig: Rig = new Rig(thing({ tasks, plan: () => 1, onFailure }));
+  const driver: InterpreterDriver = new InterpreterDriver(defineThing({ tasks, plan: () => 1, onFailure }));
   const isComplete = (status: string): boolean =>
     [...world.done].filter((effect) => effect.startsWith(status)).length ===
     widths.reduce((sum, width) => sum + Math.max(1, width), 0);
-  return { rig, world, isComplete };
+  return { rig: driver, world, isComplete };
 }
 
 test('[F3.3] [F5.3] [F5.4] no incomplete flow is reported as done, keys change only after a failure or rescue, and a verb can recover from every state (ob-operator 66, 95, 97)', async () => {
   const property = fc.asyncProperty(
     shapes,
-    fc.array(happenings, { maxLength: 120, size: 'max' }),
+    fc.array(scriptEvents, { maxLength: 120, size: 'max' }),
     async (shape, script) => {
-      const { rig, world, isComplete } = observed(shape);
+      const { rig: driver, world, isComplete } = createObservedDefinition(shape);
       const changes = { edit: undefined, pause: PAUSED, resume: { blocked: undefined }, delete: DELETED };
       const mayBeIncomplete = script.includes('skip');
-      for (const happening of script) {
-        rig.start();
-        if (typeof happening === 'number') {
-          rig.now += happening;
-        } else if (typeof happening === 'object') {
-          world.outcome = happening.outcome;
-          await rig.answer([...rig.open.keys()][happening.pick % rig.open.size] ?? 'main', happening.loss);
-        } else if (happening in changes) {
-          rig.change(changes[happening as keyof typeof changes]);
+      for (const event of script) {
+        driver.start();
+        if (typeof event === 'number') {
+          driver.now += event;
+        } else if (typeof event === 'object') {
+          world.outcome = event.outcome;
+          await driver.answer([...driver.open.keys()][event.pick % driver.open.size] ?? 'main', event.loss);
+        } else if (event in changes) {
+          driver.change(changes[event as keyof typeof changes]);
         } else {
-          rig.hint(happening, 'new');
+          driver.hint(event, 'new');
         }
-        if (rig.trace.includes('running') && !mayBeIncomplete && !isComplete('new'))
+        if (driver.trace.includes('running') && !mayBeIncomplete && !isComplete('new'))
           world.wrong.push('running too early');
       }
       world.outcome = 'done';
-      await rig.change(changes.resume).run(700_000);
-      await rig.hint(rig.trace.at(-1) === 'failed' ? 'reset' : 'retry', 'new').run(700_000);
+      await driver.change(changes.resume).run(700_000);
+      await driver.hint(driver.trace.at(-1) === 'failed' ? 'reset' : 'retry', 'new').run(700_000);
       const isDeleted = script.includes('delete');
       expect(world.wrong).toEqual([]);
-      expect(isDeleted ? rig.state.ending : rig.reason('Ready')).toBe(isDeleted ? 'over' : 'Running');
+      expect(isDeleted ? driver.state.ending : driver.reason('Ready')).toBe(isDeleted ? 'over' : 'Running');
       expect(mayBeIncomplete || isComplete(isDeleted ? 'deleting' : 'new')).toBe(true);
-      expect(rig.trace[0]).toBe('new');
+      expect(driver.trace[0]).toBe('new');
     },
   );
   await fc.assert(property, { numRuns: Number(process.env.DROVER_FUZZ_CASES ?? 300), seed: 1 });

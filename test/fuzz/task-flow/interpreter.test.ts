@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { FailureRule } from '../../../api/task-flow/flow.js';
 import { failed, pending, transient, unreachable } from 'drover/operator';
-import { Rig } from './rig.js';
-import { DELETED, each, PAUSED, task, thing, wait } from './thing.js';
+import { InterpreterDriver } from './rig.js';
+import { DELETED, each, PAUSED, task, defineThing, wait } from './thing.js';
 
 const HOUR = 3_600_000;
-const NO = failed('No', 'it does not work');
+const FAILURE = failed('No', 'it does not work');
 
 /** Tasks a, b and c. Task b returns `outcome`, or throws it if it is an error. */
 function abc(outcome: unknown, onFailure?: FailureRule<'failed' | 'running'>) {
@@ -23,13 +23,15 @@ function abc(outcome: unknown, onFailure?: FailureRule<'failed' | 'running'>) {
   return {
     script,
     step,
-    rig: new Rig(thing({ tasks: ['a', 'b', 'c'].map(step), plan: () => (script.plans += 1), onFailure })),
+    rig: new InterpreterDriver(
+      defineThing({ tasks: ['a', 'b', 'c'].map(step), plan: () => (script.plans += 1), onFailure }),
+    ),
   };
 }
 
 describe('failures', () => {
   test('[F2.2] [F4.1] [F4.2] [F4.4] starting over keeps the status, plan and retry count until the flow is archived (ob-operator 94)', async () => {
-    const { rig, script } = abc(NO, { maxRetry: 2, failureStatus: 'running' });
+    const { rig, script } = abc(FAILURE, { maxRetry: 2, failureStatus: 'running' });
     await rig.run(2900);
     expect(script.calls.join()).toBe('a0,b0,a1,b1');
     await rig.run(HOUR);
@@ -43,7 +45,7 @@ describe('failures', () => {
   });
 
   test('[F2.2] [F4.1] a new generation ends the backoff and recomputes the plan', async () => {
-    const { rig, script } = abc(NO);
+    const { rig, script } = abc(FAILURE);
     await rig.run(HOUR);
     script.outcome = undefined;
     await rig.change().run();
@@ -72,7 +74,7 @@ describe('failures', () => {
   });
 
   test('[F4.5] a deletion is never archived', async () => {
-    const { rig } = abc(NO);
+    const { rig } = abc(FAILURE);
     await rig.change(DELETED).run(12 * HOUR);
     expect([rig.trace.at(-1), rig.reason('DeletionBlocked')]).toEqual(['deleting', 'BackingOff']);
   });
@@ -80,8 +82,8 @@ describe('failures', () => {
   test('[F3.7] an interrupted task is settled under its old key before it runs again', async () => {
     const calls: string[] = [];
     const note = (what: string, key: string) => Promise.resolve(void calls.push(`${what} ${key}`));
-    const rig = new Rig(
-      thing({
+    const rig = new InterpreterDriver(
+      defineThing({
         tasks: [
           task('t', {
             run: (c) => note('run', c.key).then(() => pending('')),
@@ -97,10 +99,10 @@ describe('failures', () => {
   test('[F3.1] after an item fails, no new item starts, running items finish, and a retry runs the rest', async () => {
     const calls: string[] = [];
     const one = task('one', {
-      run: (c) => (calls.push(c.item) === 1 ? Promise.reject(NO) : Promise.resolve()),
+      run: (c) => (calls.push(c.item) === 1 ? Promise.reject(FAILURE) : Promise.resolve()),
     });
-    const rig = new Rig(
-      thing({
+    const rig = new InterpreterDriver(
+      defineThing({
         tasks: [each('all', { items: () => ['x', 'y', 'z'], parallel: 2, tasks: [one] })],
         onFailure: { strategy: 'retry from current' },
       }),
@@ -111,8 +113,8 @@ describe('failures', () => {
 
   test('[F1.8] an invalid task result and an oversized plan are failures', async () => {
     expect((await abc(42).rig.run()).events.at(-1)).toContain('InvalidResult');
-    const large = new Rig(
-      thing({ plan: () => 'x'.repeat(20_000), tasks: [wait('w', { until: () => true })] }),
+    const large = new InterpreterDriver(
+      defineThing({ plan: () => 'x'.repeat(20_000), tasks: [wait('w', { until: () => true })] }),
     );
     expect((await large.run()).events.at(-1)).toContain('TooLarge: the plan is 20002 bytes');
   });
@@ -122,8 +124,8 @@ describe('failures', () => {
     ['InvalidResult', () => 'elsewhere'],
     ['Error', (status: string) => JSON.parse(status) as string],
   ])('[F2.1] a faulty select is reported as %s', async (reason, select) => {
-    const rig = new Rig(
-      thing(
+    const rig = new InterpreterDriver(
+      defineThing(
         { tasks: [wait('w', { until: () => true })] },
         { select: ({ status }) => select(status) as 'running' },
       ),
@@ -136,14 +138,14 @@ describe('[F6.4] verbs', () => {
   const STATES = {
     idle: () => abc(undefined),
     waiting: () => abc(pending('not yet')),
-    'backing off': () => abc(NO),
-    held: () => abc(NO, { strategy: 'Pause' }),
-    archived: () => abc(NO, { maxRetry: 0 }),
-    terminal: () => abc(NO, { failureStatus: 'failed' }),
+    'backing off': () => abc(FAILURE),
+    held: () => abc(FAILURE, { strategy: 'Pause' }),
+    archived: () => abc(FAILURE, { maxRetry: 0 }),
+    terminal: () => abc(FAILURE, { failureStatus: 'failed' }),
     deleting() {
-      const made = abc(NO);
-      made.rig.change(DELETED);
-      return made;
+      const created = abc(FAILURE);
+      created.rig.change(DELETED);
+      return created;
     },
   };
   // Each cell is either the rejection reason, or the tasks that run followed by the final status.
@@ -155,7 +157,7 @@ describe('[F6.4] verbs', () => {
     ['archived', 'Failed', 'b1 c1 running', 'c1 running', 'resting'],
     ['terminal', 'failed', 'NothingToRetry', 'NothingToSkip', 'resting'],
     ['deleting', 'deleting', 'b1 c1 deleting', 'c1 deleting', 'Deleting'],
-  ] as const)('handles cancel, retry, skip and reset when the object is %s', async (state, ...wanted) => {
+  ] as const)('handles cancel, retry, skip and reset when the object is %s', async (state, ...expected) => {
     const found = ['cancel', 'retry', 'skip', 'reset'].map(async (verb) => {
       const { rig, script } = STATES[state]();
       await rig.run();
@@ -163,7 +165,7 @@ describe('[F6.4] verbs', () => {
       await rig.hint(verb, 'resting').run(HOUR);
       return rig.answers[0] === 'Successful' ? [...script.calls, rig.trace.at(-1)].join(' ') : rig.answers[0];
     });
-    expect(await Promise.all(found)).toEqual(wanted);
+    expect(await Promise.all(found)).toEqual(expected);
   });
 });
 
@@ -173,9 +175,9 @@ describe('after an upgrade or a takeover from another operator', () => {
     await rig.run();
     Object.assign(script, { outcome: undefined, calls: [] });
     const tasks = ['c', 'renamed', 'a'].map(step);
-    rig.definition = thing({ tasks });
+    rig.definition = defineThing({ tasks });
     expect((await rig.run(HOUR)).reason('Progressing')).toBe('TaskUnknown');
-    rig.definition = thing({ tasks }, { formerTasks: [step('b')] });
+    rig.definition = defineThing({ tasks }, { formerTasks: [step('b')] });
     await rig.run(HOUR);
     expect([script.calls, rig.trace]).toEqual([
       ['b0', 'c0'],
@@ -196,11 +198,11 @@ describe('after an upgrade or a takeover from another operator', () => {
     ['Failed', 'Failed', undefined],
   ])(
     '[F2.6] results in %s after adopting status "%s" with context %j',
-    async (wanted, status, operationContext) => {
+    async (expected, status, operationContext) => {
       const { rig, script } = abc(undefined);
       rig.object.status = { status, operationContext };
       await rig.run(HOUR);
-      expect(script.calls.join() || rig.reason('Ready')).toBe(wanted);
+      expect(script.calls.join() || rig.reason('Ready')).toBe(expected);
       expect((await rig.hint('reset', 'resting').run()).reason('Ready')).toBe('Resting');
     },
   );

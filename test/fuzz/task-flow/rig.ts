@@ -2,32 +2,32 @@
  * Connects the interpreter to the worker side of a definition without Temporal. The test decides which calls are
  * answered, and when.
  */
-import { replyTo } from '../../../activities/task-flow/errors.js';
-import { perform } from '../../../activities/task-flow/perform.js';
+import { errorToFlowReply } from '../../../activities/task-flow/errors.js';
+import { executeWorkerRequest } from '../../../activities/task-flow/perform.js';
 import { canonicalJson } from '../../../api/core/json.js';
 import type { Attempt, Look } from '../../../api/task-flow/context.js';
 import type { Definition } from '../../../api/task-flow/definition.js';
 import type { FlowObject } from '../../../api/task-flow/kind.js';
-import { withView } from '../../../crd-bridge/task-flow/status.js';
-import { callOf, takeDue } from '../../../workflows/task-flow/agenda.js';
-import type { FlowCall, FlowReply, Rescue, Standing } from '../../../workflows/task-flow/contract.js';
-import { takeReply } from '../../../workflows/task-flow/replies.js';
-import { initialState } from '../../../workflows/task-flow/state.js';
-import type { Slot } from '../../../workflows/task-flow/state.js';
-import { takeHint, wake } from '../../../workflows/task-flow/steering.js';
+import { applyFlowView } from '../../../crd-bridge/task-flow/status.js';
+import { buildFlowCall, takeDueCalls } from '../../../workflows/task-flow/agenda.js';
+import type { FlowCall, FlowReply, Rescue, ObjectStanding } from '../../../workflows/task-flow/contract.js';
+import { applyFlowReply } from '../../../workflows/task-flow/replies.js';
+import { initialFlowState } from '../../../workflows/task-flow/state.js';
+import type { CallSlot } from '../../../workflows/task-flow/state.js';
+import { queueRescueHint, recordChange } from '../../../workflows/task-flow/steering.js';
 
 const IDENTITY = { kind: 'Thing', namespace: 'n', name: 'thing', uid: 'u' };
 const overTheWire = <T>(value: T): T => JSON.parse(JSON.stringify(value)) as T;
 
-export class Rig {
+export class InterpreterDriver {
   definition: Definition;
   /** Fields that task contexts get in addition to those that the workflow sends. */
   context: Partial<Attempt> = {};
-  state = initialState('u/1');
+  state = initialFlowState('u/1');
   now = 1_000_000;
   object: FlowObject = { metadata: { ...IDENTITY, generation: 1 }, spec: {} };
-  standing: Standing = {};
-  readonly open = new Map<Slot, FlowCall>();
+  standing: ObjectStanding = {};
+  readonly open = new Map<CallSlot, FlowCall>();
   /** The statuses that were written. */
   readonly trace: string[] = [];
   readonly events: string[] = [];
@@ -45,22 +45,22 @@ export class Rig {
     // Serialize the state, as continue-as-new does.
     if (this.open.size === 0) this.state = overTheWire(this.state);
     if (this.state.ending === 'over') return Infinity;
-    const { due, nextAt } = takeDue(this.state, this.now);
+    const { due, nextAt } = takeDueCalls(this.state, this.now);
     for (const { slot, request } of due) {
       if (this.open.has(slot)) throw new Error(`two calls at once in slot ${slot}`);
-      this.open.set(slot, overTheWire(callOf(this.state, IDENTITY, request)));
+      this.open.set(slot, overTheWire(buildFlowCall(this.state, IDENTITY, request)));
     }
     return nextAt;
   }
 
   /** Executes an open call. The fence stops a call that was interrupted. */
-  async answer(slot: Slot, loss?: 'call' | 'answer'): Promise<void> {
+  async answer(slot: CallSlot, loss?: 'call' | 'answer'): Promise<void> {
     const call = this.open.get(slot);
     if (call === undefined) return;
     const reply =
       loss === 'call' || this.state.calls[slot]?.isCut === true ? undefined : await this.serve(call);
     this.open.delete(slot);
-    takeReply(
+    applyFlowReply(
       this.state,
       slot,
       reply === undefined || loss !== undefined ? { kind: 'lost' } : overTheWire(reply),
@@ -82,15 +82,15 @@ export class Rig {
   }
 
   hint(verb: string, targetStatus?: string): this {
-    takeHint(this.state, { verb, targetStatus });
+    queueRescueHint(this.state, { verb, targetStatus });
     return this;
   }
 
   /** Changes the object's pause or deletion state. Without an argument, increments its generation. */
-  change(standing?: Standing): this {
+  change(standing?: ObjectStanding): this {
     if (standing === undefined) this.object.metadata.generation = (this.object.metadata.generation ?? 0) + 1;
     this.standing = { ...this.standing, ...standing };
-    wake(this.state, 'object');
+    recordChange(this.state, 'object');
     return this;
   }
 
@@ -103,7 +103,7 @@ export class Rig {
     const { definition, object, standing } = this;
     switch (request.op) {
       case 'mirror':
-        object.status = withView(definition.kind, object, request.view, new Date(this.now));
+        object.status = applyFlowView(definition.kind, object, request.view, new Date(this.now));
         if (this.trace.at(-1) !== request.view.status) this.trace.push(request.view.status);
         this.events.push(...request.events.map(({ reason, message }) => `${reason}: ${message}`));
         return { kind: 'done' };
@@ -119,25 +119,25 @@ export class Rig {
         const { generation } = object.metadata;
         if (canonicalJson(standing) !== canonicalJson(call.standing))
           return { kind: 'changed', standing, generation };
-        const quiet = (): void => undefined;
-        const look = {
+        const noop = (): void => undefined;
+        const context = {
           ...this.context,
           object,
           spec: object.spec,
           status: call.status,
           takenUp: call.takenUp === true,
-          log: { debug: quiet, info: quiet, warn: quiet },
+          log: { debug: noop, info: noop, warn: noop },
         } as Look;
         const timing = { backoffMs: 1000, quietMs: 0, now: () => this.now };
-        const reply = await perform(
+        const reply = await executeWorkerRequest(
           { ...call, request },
           {
             definition,
-            look,
+            context,
             timing,
             withEffects: (step, { key, round }) => ({ ...step, key, round }) as Attempt,
           },
-        ).catch(replyTo);
+        ).catch(errorToFlowReply);
         return { generation, ...reply };
       }
     }

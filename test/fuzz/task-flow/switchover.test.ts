@@ -6,11 +6,11 @@ import { failed, unreachable } from 'drover/operator';
 import type { Attempt } from 'drover/operator';
 import fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
-import { openDatabase } from '../../../local/oceanbase/database.js';
-import type { Call } from '../../../local/oceanbase/model.js';
-import { Rig } from './rig.js';
+import { openSimulatedDatabase } from '../../../local/oceanbase/database.js';
+import type { SqlCall } from '../../../local/oceanbase/model.js';
+import { InterpreterDriver } from './rig.js';
 import { operation } from '../../../components/task-flow/oceanbase/operation/definition.js';
-import { initialState } from '../../../workflows/task-flow/state.js';
+import { initialFlowState } from '../../../workflows/task-flow/state.js';
 
 afterEach(() => void vi.useRealTimers());
 
@@ -19,9 +19,9 @@ const login = (side: string) => ({ cluster: `n/${side}/u`, tenant: 'sys', user: 
 
 /** Tenant `p` in cluster `p`, and its standby `s` in cluster `s`. */
 function openPair() {
-  const database = openDatabase(devNull, { isAlive: () => true, has: () => false });
+  const database = openSimulatedDatabase(devNull, { isAlive: () => true, has: () => false });
   for (const side of ['p', 's']) {
-    const run = (statement: string, args: Call['args'], tenant = 'sys') =>
+    const run = (statement: string, args: SqlCall['args'], tenant = 'sys') =>
       database.run({ ...login(side), tenant, statement, args });
     const source = side === 's' ? { ...login('p'), tenant: 'p', user: 'standbyro' } : undefined;
     run('bootstrap', { servers: [{ address: side, zone: 'z' }] });
@@ -45,44 +45,44 @@ function openPair() {
 
 function openWorld() {
   const { database, roles } = openPair();
-  const rig = new Rig(operation);
-  const world = { silent: '', write: 'done' as string | number, late: [] as { at: number; call: Call }[] };
-  function arrive(): void {
-    for (const { call } of world.late.filter(({ at }) => at <= rig.now).toSorted((a, b) => a.at - b.at))
+  const driver = new InterpreterDriver(operation);
+  const world = { silent: '', write: 'done' as string | number, late: [] as { at: number; call: SqlCall }[] };
+  function applyDelayed(): void {
+    for (const { call } of world.late.filter(({ at }) => at <= driver.now).toSorted((a, b) => a.at - b.at))
       database.run(call);
-    world.late = world.late.filter(({ at }) => at > rig.now);
+    world.late = world.late.filter(({ at }) => at > driver.now);
   }
-  function send(call: Call): unknown {
-    arrive();
+  function send(call: SqlCall): unknown {
+    applyDelayed();
     const fate = call.key === undefined ? 'done' : world.write;
     if (call.cluster === login(world.silent).cluster) throw unreachable('silent');
     if (fate === 'refused') throw failed('Refused', 'refused');
-    if (typeof fate === 'number') world.late.push({ at: rig.now + fate, call });
+    if (typeof fate === 'number') world.late.push({ at: driver.now + fate, call });
     const answer = typeof fate === 'number' ? undefined : database.run(call);
     if (answer === undefined || fate === 'lost') throw unreachable('no answer');
     if ('error' in answer) throw failed(answer.error.code, answer.error.message);
     return answer.rows;
   }
-  rig.object.spec = { type: 'SWITCHOVER', switchover: { primaryTenant: 'p', standbyTenant: 's' } };
-  rig.context = {
+  driver.object.spec = { type: 'SWITCHOVER', switchover: { primaryTenant: 'p', standbyTenant: 's' } };
+  driver.context = {
     get: (_type, name) =>
       Promise.resolve({
         metadata: { namespace: 'n', name, uid: 'u' },
         spec: { obcluster: name, tenantName: name, userSecrets: {} },
       } as never),
     list: () => Promise.resolve([]),
-    shared: (_key, ask) => ask(),
+    shared: (_key, load) => load(),
     beforeEffect: () => Promise.resolve(),
     use() {
-      vi.setSystemTime(rig.now);
+      vi.setSystemTime(driver.now);
       return {
-        patienceMs: 81_000,
+        switchoverTimeoutMs: 81_000,
         statementMs: STATEMENT_MS,
-        send: (call: Call) => Promise.resolve(call).then(send),
+        send: (call: SqlCall) => Promise.resolve(call).then(send),
       } as never;
     },
   } satisfies Partial<Attempt>;
-  return { rig, world, database, roles, arrive };
+  return { rig: driver, world, database, roles, arrive: applyDelayed };
 }
 
 const steps = fc.record({
@@ -99,22 +99,22 @@ const steps = fc.record({
 test('[F8.3] [F8.5] [F8.6] a switchover never has two primaries, and ends with the primary that its status reports', async () => {
   const ends = new Set<string>();
   const property = fc.asyncProperty(fc.array(steps, { maxLength: 40, size: 'max' }), async (script) => {
-    const { rig, world, database, roles, arrive } = openWorld();
+    const { rig: driver, world, database, roles, arrive: applyDelayed } = openWorld();
     for (const { silent, write, loss, ms, event } of script) {
       Object.assign(world, { silent, write });
-      if (event === 'terminate') rig.state = initialState('u/next');
-      else if (event !== 'none') rig.hint(event);
-      rig.start();
-      for (const slot of rig.open.keys()) await rig.answer(slot, loss);
-      rig.now += ms;
+      if (event === 'terminate') driver.state = initialFlowState('u/next');
+      else if (event !== 'none') driver.hint(event);
+      driver.start();
+      for (const slot of driver.open.keys()) await driver.answer(slot, loss);
+      driver.now += ms;
     }
     Object.assign(world, { silent: '', write: 'done' });
-    await rig.run(4 * STATEMENT_MS);
-    arrive();
-    ends.add(rig.trace.join());
+    await driver.run(4 * STATEMENT_MS);
+    applyDelayed();
+    ends.add(driver.trace.join());
     expect(database.violations).toEqual([]);
     expect(['SUCCESSFUL STANDBY,PRIMARY', 'FAILED PRIMARY,STANDBY']).toContain(
-      `${rig.trace.at(-1) ?? ''} ${roles()}`,
+      `${driver.trace.at(-1) ?? ''} ${roles()}`,
     );
   });
   await fc.assert(property, { numRuns: Number(process.env.DROVER_FUZZ_CASES ?? 400), seed: 1 });
@@ -124,15 +124,15 @@ test('[F8.3] [F8.5] [F8.6] a switchover never has two primaries, and ends with t
 }, 600_000);
 
 test('[F8.6] a switchover whose primary is unreachable from the start fails, so that a failover can run', async () => {
-  const { rig, world } = openWorld();
+  const { rig: driver, world } = openWorld();
   world.silent = 'p';
-  expect((await rig.run(200_000)).reason('Succeeded')).toBe('PrimaryUnreachable');
+  expect((await driver.run(200_000)).reason('Succeeded')).toBe('PrimaryUnreachable');
 });
 
 test('[F1.4] an operation that no worker picks up in time does not start', async () => {
-  const { rig, roles } = openWorld();
-  rig.object.metadata.creationTimestamp = new Date(rig.now - 901_000).toISOString();
-  expect([(await rig.run()).reason('Succeeded'), roles()]).toEqual(['RequestTooOld', 'PRIMARY,STANDBY']);
+  const { rig: driver, roles } = openWorld();
+  driver.object.metadata.creationTimestamp = new Date(driver.now - 901_000).toISOString();
+  expect([(await driver.run()).reason('Succeeded'), roles()]).toEqual(['RequestTooOld', 'PRIMARY,STANDBY']);
 });
 
 test('[F11.2] the simulator rejects and logs a second bootstrap, and detects two primaries', () => {
@@ -144,16 +144,16 @@ test('[F11.2] the simulator rejects and logs a second bootstrap, and detects two
 });
 
 test('[F8.6] waits for a user decision if the standby becomes unreachable after its promotion was sent', async () => {
-  const { rig, world, roles } = openWorld();
+  const { rig: driver, world, roles } = openWorld();
   for (let step = 0; step < 500 && world.late.length === 0; step += 1) {
     if (roles() === 'STANDBY,STANDBY') world.write = Infinity;
-    rig.start();
-    for (const slot of rig.open.keys()) await rig.answer(slot);
-    rig.now += 100;
+    driver.start();
+    for (const slot of driver.open.keys()) await driver.answer(slot);
+    driver.now += 100;
   }
   Object.assign(world, { silent: 's', write: 'done' });
-  expect((await rig.run(2 * STATEMENT_MS)).reason('Progressing')).toBe('NoPrimary');
-  expect((await rig.hint('skip').run()).answers).toEqual(['NotSkippable']);
-  await rig.hint('reset', 'REVERTING').run(STATEMENT_MS);
-  expect([rig.trace.at(-1), roles()]).toEqual(['FAILED', 'PRIMARY,STANDBY']);
+  expect((await driver.run(2 * STATEMENT_MS)).reason('Progressing')).toBe('NoPrimary');
+  expect((await driver.hint('skip').run()).answers).toEqual(['NotSkippable']);
+  await driver.hint('reset', 'REVERTING').run(STATEMENT_MS);
+  expect([driver.trace.at(-1), roles()]).toEqual(['FAILED', 'PRIMARY,STANDBY']);
 });

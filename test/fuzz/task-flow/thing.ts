@@ -14,9 +14,9 @@ export const Thing = defineKind({
 });
 export const { task, wait, each, flow } = builders(Thing);
 
-export const thing = (
+export const defineThing = (
   work: Omit<FlowOptions<typeof Thing, unknown>, 'on'>,
-  more: Partial<ResourceOptions<typeof Thing, undefined>> = {},
+  overrides: Partial<ResourceOptions<typeof Thing, undefined>> = {},
 ): Definition =>
   defineResource(Thing, {
     initial: 'new',
@@ -26,7 +26,7 @@ export const thing = (
     select: ({ status }) => status,
     flows: [flow('work', { ...work, on: 'new' }), flow('clean up', { on: 'deleting', tasks: work.tasks })],
     deletion: { finalizer: 'test.example.com/thing', status: 'deleting' },
-    ...more,
+    ...overrides,
   });
 
 export const DELETED = { deletion: { way: 'flow', status: 'deleting' } } as const;

@@ -48,7 +48,7 @@ export function createMemoryApi(): MemoryApi {
   const api: MemoryApi = { kube: undefined as unknown as KubeClient };
 
   /** Applies server-side defaulting, pruning and allocation. */
-  function completed(object: KubeObject, old: KubeObject | undefined): KubeObject {
+  function withServerDefaults(object: KubeObject, old: KubeObject | undefined): KubeObject {
     const next = structuredClone(object);
     const { metadata } = next;
     for (const field of ['labels', 'annotations'] as const) {
@@ -74,7 +74,7 @@ export function createMemoryApi(): MemoryApi {
   }
 
   function save(key: ObjectKey, object: KubeObject, entries: Entry[], old: Stored | undefined): KubeObject {
-    const next = completed(object, old?.object);
+    const next = withServerDefaults(object, old?.object);
     const fields = leavesOf(next);
     next.metadata.uid = old?.object.metadata.uid ?? randomUUID();
     const kept = entries
@@ -82,19 +82,19 @@ export function createMemoryApi(): MemoryApi {
       .filter(({ owned }) => owned.size > 0);
     const isSame =
       old !== undefined &&
-      isDeepStrictEqual(withoutServer(next), withoutServer(old.object)) &&
+      isDeepStrictEqual(withoutServerFields(next), withoutServerFields(old.object)) &&
       isDeepStrictEqual(kept, old.entries);
     next.metadata.resourceVersion = isSame ? old.object.metadata.resourceVersion : String((version += 1));
-    next.metadata.managedFields = kept.map(shown);
+    next.metadata.managedFields = kept.map(toManagedFields);
     store.set(id(key), { object: next, entries: kept });
     return structuredClone(next);
   }
 
   /** Handles any write other than an apply. */
   function update(key: ObjectKey, next: KubeObject, old: Stored | undefined, manager: string): KubeObject {
-    const whole = completed(next, old?.object);
-    const [was, is] = [leavesOf(old?.object), leavesOf(whole)];
-    const changed = [...is].filter(([path, value]) => !isDeepStrictEqual(value, was.get(path)));
+    const whole = withServerDefaults(next, old?.object);
+    const [oldLeaves, newLeaves] = [leavesOf(old?.object), leavesOf(whole)];
+    const changed = [...newLeaves].filter(([path, value]) => !isDeepStrictEqual(value, oldLeaves.get(path)));
     const entries = (old?.entries ?? []).map((entry) => ({ ...entry, owned: new Set(entry.owned) }));
     for (const [path] of changed) for (const { owned } of entries) owned.delete(path);
     const own = entries.find((one) => one.manager === manager && one.operation === 'Update');
@@ -137,18 +137,18 @@ export function createMemoryApi(): MemoryApi {
     }
     for (const { entry, path } of conflicts) entry.owned.delete(path);
     const next = structuredClone(old?.object ?? { ...intent, metadata: keyMeta(intent) });
-    for (const [path, value] of fields) put(next, JSON.parse(path) as string[], value);
+    for (const [path, value] of fields) setField(next, JSON.parse(path) as string[], value);
     for (const path of own?.owned ?? []) {
       const isNamed = fields.has(path);
       const isShared = entries.some((one) => one !== own && one.owned.has(path));
-      if (!isNamed && !isShared) take(next, JSON.parse(path) as string[]);
+      if (!isNamed && !isShared) removeField(next, JSON.parse(path) as string[]);
     }
     const rest = entries.filter((one) => one !== own);
     rest.push({ manager, operation: 'Apply', owned: new Set(fields.keys()) });
     return save(key, next, rest, old);
   }
 
-  function told(key: ObjectKey, options: WriteOptions | undefined): string {
+  function recordWrite(key: ObjectKey, options: WriteOptions | undefined): string {
     const manager = options?.fieldManager ?? 'drover';
     if (key.kind === THING.kind) {
       api.onWrite?.({ manager, fieldValidation: options?.fieldValidation });
@@ -156,7 +156,7 @@ export function createMemoryApi(): MemoryApi {
     return manager;
   }
 
-  function checkPins({ metadata = {} }: { metadata?: unknown }, { object }: Stored): void {
+  function checkPreconditions({ metadata = {} }: { metadata?: unknown }, { object }: Stored): void {
     const { resourceVersion, uid } = isObject(metadata) ? metadata : {};
     const isOther =
       (resourceVersion !== undefined && resourceVersion !== object.metadata.resourceVersion) ||
@@ -164,7 +164,7 @@ export function createMemoryApi(): MemoryApi {
     if (isOther) throw failure(409, 'Conflict', 'the object has been modified');
   }
 
-  const found = (key: ObjectKey): Stored => {
+  const getStored = (key: ObjectKey): Stored => {
     const old = store.get(id(key));
     if (old === undefined) throw failure(404, 'NotFound', `${key.kind} "${key.name}" not found`);
     return old;
@@ -199,42 +199,42 @@ export function createMemoryApi(): MemoryApi {
     // oxlint-disable-next-line typescript/require-await -- errors must reject the promise
     async create(object, options) {
       const key = keyOf(object);
-      const manager = told(key, options);
+      const manager = recordWrite(key, options);
       if (store.has(id(key))) throw failure(409, 'AlreadyExists', `${key.kind} "${key.name}" already exists`);
       return update(key, { ...object, metadata: { ...object.metadata } }, undefined, manager) as never;
     },
     // oxlint-disable-next-line typescript/require-await -- errors must reject the promise
     async replace(object, options) {
       const key = keyOf(object);
-      const manager = told(key, options);
-      const old = found(key);
-      checkPins(object, old);
+      const manager = recordWrite(key, options);
+      const old = getStored(key);
+      checkPreconditions(object, old);
       return update(key, object, old, manager) as never;
     },
     // oxlint-disable-next-line typescript/require-await -- errors must reject the promise
     async patch(key, patch, options) {
-      const manager = told(key, options);
+      const manager = recordWrite(key, options);
       if (options.kind === 'apply') {
         const old = store.get(id(key));
-        if (old !== undefined) checkPins(patch as Json, old);
+        if (old !== undefined) checkPreconditions(patch as Json, old);
         const force = options.force === true;
         return apply(key, patch as KubeObject, old, { manager, force }) as never;
       }
-      const old = found(key);
+      const old = getStored(key);
       if (options.kind === 'json') {
         const patched = applyJsonPatch(old.object, patch as unknown[]);
         if (!patched.ok) throw failure(422, 'Invalid', `the patch does not apply: ${patched.why}`);
-        checkPins(patched.document as Json, old);
+        checkPreconditions(patched.document as Json, old);
         return update(key, patched.document as KubeObject, old, manager) as never;
       }
-      checkPins(patch as Json, old);
+      checkPreconditions(patch as Json, old);
       return update(key, mergePatch(old.object, patch) as KubeObject, old, manager) as never;
     },
     // oxlint-disable-next-line typescript/require-await -- errors must reject the promise
     async delete(key, options) {
       const old = store.get(id(key));
       if (old === undefined) return false;
-      checkPins({ metadata: { uid: options?.uid } }, old);
+      checkPreconditions({ metadata: { uid: options?.uid } }, old);
       return store.delete(id(key));
     },
   };
@@ -247,7 +247,7 @@ export function createMemoryApi(): MemoryApi {
   return api;
 }
 
-const SERVER = new Set(['name', 'namespace', 'uid', 'resourceVersion', 'managedFields']);
+const SERVER_FIELDS = new Set(['name', 'namespace', 'uid', 'resourceVersion', 'managedFields']);
 /** Fields that the server treats as a single value, whatever they contain. */
 const ATOMIC: ReadonlySet<Path> = new Set([JSON.stringify(['spec', 'open'])]);
 
@@ -265,7 +265,7 @@ function leavesOf(object: KubeObject | undefined): Map<Path, unknown> {
     if (field !== 'metadata') walk(value, [field]);
     else {
       for (const [key, inner] of Object.entries(value as Json)) {
-        if (!SERVER.has(key)) walk(inner, ['metadata', key]);
+        if (!SERVER_FIELDS.has(key)) walk(inner, ['metadata', key]);
       }
     }
   }
@@ -277,12 +277,12 @@ const keyMeta = ({ metadata: { name, namespace } }: KubeObject): KubeObject['met
   ...(namespace !== undefined && { namespace }),
 });
 
-function withoutServer({ metadata, ...rest }: KubeObject): unknown {
-  const own = Object.entries(metadata).filter(([field]) => !SERVER.has(field));
+function withoutServerFields({ metadata, ...rest }: KubeObject): unknown {
+  const own = Object.entries(metadata).filter(([field]) => !SERVER_FIELDS.has(field));
   return { ...rest, metadata: Object.fromEntries(own) };
 }
 
-function put(object: KubeObject, path: string[], value: unknown): void {
+function setField(object: KubeObject, path: string[], value: unknown): void {
   let at: Json = object;
   for (const key of path.slice(0, -1)) {
     if (!isObject(at[key])) at[key] = {};
@@ -295,7 +295,7 @@ function put(object: KubeObject, path: string[], value: unknown): void {
 }
 
 /** Removes a field, and any maps that become empty as a result. */
-function take(object: Json, path: string[]): void {
+function removeField(object: Json, path: string[]): void {
   const [key = '', ...rest] = path;
   if (!Object.hasOwn(object, key)) return;
   if (rest.length === 0) {
@@ -304,11 +304,11 @@ function take(object: Json, path: string[]): void {
   }
   const inner = object[key];
   if (!isObject(inner)) return;
-  take(inner, rest);
+  removeField(inner, rest);
   if (Object.keys(inner).length === 0 && key !== 'metadata') delete object[key];
 }
 
-function shown({ manager, operation, owned }: Entry): ManagedFields {
+function toManagedFields({ manager, operation, owned }: Entry): ManagedFields {
   const fieldsV1: Json = {};
   for (const path of owned) {
     let at = fieldsV1;

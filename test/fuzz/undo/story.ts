@@ -5,41 +5,41 @@ import { createKubernetesResourceHandler } from '../../../activities/plan/action
 import type { AttemptResult } from '../../../activities/plan/attempt/handler.js';
 import { mergePatch } from '../../../api/core/json-patch.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { startLife } from '../../support/life.js';
-import type { Bench, Life } from '../../support/life.js';
+import { createActionDriver } from '../../support/life.js';
+import type { ActionTestEnvironment, ActionDriver } from '../../support/life.js';
 import type { Dice } from '../dice.js';
-import { diceOf } from '../dice.js';
+import { createDice } from '../dice.js';
 import { createMemoryApi, THING } from './memory-api.js';
 
 /** One action of a scenario. */
-export interface Act {
+export interface UndoScenarioAction {
   /** Actions with the same name share a field manager. */
   name: string;
   operation: 'Create' | 'Apply' | 'Patch' | 'Replace' | 'Delete';
   /** The object without its apiVersion, kind, name and namespace. */
-  body: Body;
+  body: ObjectBody;
   patchType?: 'strategic';
   /** Whether the action's result is lost, so that it must be settled from the live object. */
   lost: boolean;
 }
 
 /** The fields to write. */
-export interface Body {
+export interface ObjectBody {
   metadata?: Record<string, unknown>;
   [field: string]: unknown;
 }
 
 /** An initial object and the actions to run on it. */
-export interface Story {
+export interface UndoScenario {
   /** Undefined if the object does not exist at first. */
-  initial: Body | undefined;
+  initial: ObjectBody | undefined;
   /** The creator of the initial object: a user, or an apply by a release that had no per-action field managers. */
   by: 'kubectl' | 'drover';
-  acts: Act[];
+  acts: UndoScenarioAction[];
 }
 
 /** Describes how to generate bodies for a kind. */
-export interface Kind {
+export interface UndoFuzzKind {
   identity: { apiVersion: string; kind: string };
   /** Generates the fields other than labels and annotations. With `clear`, some are set to null to remove them. */
   fields: (dice: Dice, clear: boolean) => Record<string, unknown>;
@@ -56,7 +56,7 @@ const textMap = (dice: Dice, clear: boolean): Record<string, string | null> =>
     Object.fromEntries(KEYS.map((key) => [key, () => (clear && dice.chance(30) ? null : dice.one(VALUES))])),
   ) as Record<string, string | null>;
 
-function bodyOf(dice: Dice, kind: Kind, clear = false): Body {
+function generateBody(dice: Dice, kind: UndoFuzzKind, clear = false): ObjectBody {
   const metadata = dice.some<Record<string, unknown>>(50, {
     labels: () => (clear && dice.chance(10) ? null : textMap(dice, clear)),
     annotations: () => (clear && dice.chance(10) ? null : textMap(dice, clear)),
@@ -68,28 +68,28 @@ function bodyOf(dice: Dice, kind: Kind, clear = false): Body {
 }
 
 /** Generates a ConfigMap-style `data` field. */
-export const dataOf = (dice: Dice, clear: boolean): Record<string, unknown> =>
+export const generateDataField = (dice: Dice, clear: boolean): Record<string, unknown> =>
   dice.some<Record<string, unknown>>(40, {
     data: () => (clear && dice.chance(10) ? null : textMap(dice, clear)),
   });
 
 const SCALARS = [0, 1, 'x', true, null] as const;
 /** Generates the content of a free-form field, including nulls and empty maps. */
-const open = (dice: Dice, depth = 2): unknown => {
+const generateFreeForm = (dice: Dice, depth = 2): unknown => {
   if (depth === 0 || dice.chance(40)) return dice.one(SCALARS);
   return dice.chance(30)
-    ? dice.list(0, 2, () => open(dice, depth - 1))
+    ? dice.list(0, 2, () => generateFreeForm(dice, depth - 1))
     : dice.some<Record<string, unknown>>(50, {
-        x: () => open(dice, depth - 1),
-        y: () => open(dice, depth - 1),
+        x: () => generateFreeForm(dice, depth - 1),
+        y: () => generateFreeForm(dice, depth - 1),
       });
 };
 
 /** The in-memory server's kind, which has fields that the server defaults and prunes. */
-export const THINGS: Kind = {
+export const THINGS: UndoFuzzKind = {
   identity: THING,
   fields: (dice, clear) => ({
-    ...dataOf(dice, clear),
+    ...generateDataField(dice, clear),
     ...dice.some<Record<string, unknown>>(40, {
       spec: () =>
         dice.some<Record<string, unknown>>(60, {
@@ -97,18 +97,18 @@ export const THINGS: Kind = {
           type: () => dice.one(['Local', 'External']),
           list: () => dice.list(0, 2, () => dice.one(VALUES)),
           map: () => textMap(dice, clear),
-          open: () => open(dice),
+          open: () => generateFreeForm(dice),
         }),
     }),
   }),
 };
 
 /** Generates a scenario of at most `maxActions` actions. */
-export function storyOf(dice: Dice, kind: Kind, longest: number): Story {
+export function generateUndoScenario(dice: Dice, kind: UndoFuzzKind, maxActions: number): UndoScenario {
   return {
-    initial: dice.chance(15) ? undefined : bodyOf(dice, kind),
+    initial: dice.chance(15) ? undefined : generateBody(dice, kind),
     by: dice.one(['kubectl', 'kubectl', 'drover']),
-    acts: dice.list(1, longest, () => {
+    acts: dice.list(1, maxActions, () => {
       const operation = dice.one([
         'Create',
         'Apply',
@@ -121,7 +121,7 @@ export function storyOf(dice: Dice, kind: Kind, longest: number): Story {
       return {
         name: dice.one(['one', 'two', 'three']),
         operation,
-        body: bodyOf(dice, kind, operation === 'Patch'),
+        body: generateBody(dice, kind, operation === 'Patch'),
         lost: dice.chance(20),
         ...(operation === 'Patch' &&
           kind.isBuiltIn === true &&
@@ -132,7 +132,7 @@ export function storyOf(dice: Dice, kind: Kind, longest: number): Story {
 }
 
 /** Returns an object without its status, identity and server-maintained metadata. */
-export const essence = (object: KubeObject | undefined): unknown => {
+export const comparableObject = (object: KubeObject | undefined): unknown => {
   if (object === undefined) return undefined;
   const { status: _, metadata, ...rest } = object;
   const { name: _n, namespace: _s, uid: _u, ...more } = metadata;
@@ -143,27 +143,27 @@ export const essence = (object: KubeObject | undefined): unknown => {
 };
 
 /** Runs the actions of a scenario, then undoes them. */
-export async function tell(
-  { initial, by, acts }: Story,
+export async function runUndoScenario(
+  { initial, by, acts }: UndoScenario,
   {
-    bench,
+    env,
     kind,
     name,
     after,
-    look,
+    onAction,
   }: {
-    bench: Bench;
-    kind: Kind;
+    env: ActionTestEnvironment;
+    kind: UndoFuzzKind;
     name: string;
     /** Called after each forward or undo step. */
     after?: () => Promise<void>;
     /** Called with the object before and after each action. */
-    look?: (act: Act, found: KubeObject | undefined, left: KubeObject | undefined) => void;
+    onAction?: (act: UndoScenarioAction, found: KubeObject | undefined, left: KubeObject | undefined) => void;
   },
 ): Promise<{ before: unknown; left: unknown; results: AttemptResult[] }> {
-  const { kube, namespace } = bench;
+  const { kube, namespace } = env;
   const key = { ...kind.identity, name, namespace };
-  const whole = (body: Body): KubeObject => ({
+  const whole = (body: ObjectBody): KubeObject => ({
     ...kind.identity,
     ...body,
     metadata: { ...body.metadata, name, namespace },
@@ -173,14 +173,14 @@ export async function tell(
       await kube.patch(key, whole(initial), { kind: 'apply', force: true, fieldManager: by });
     } else await kube.create(whole(initial), { fieldManager: by });
   }
-  const before = essence(await kube.get(key));
+  const before = comparableObject(await kube.get(key));
   const handler = createKubernetesResourceHandler({ finalizerWaitMs: 2000 });
-  const done: Life[] = [];
+  const done: ActionDriver[] = [];
   const results: AttemptResult[] = [];
   for (const act of acts) {
     const manifest = JSON.stringify(whole(act.body));
-    const life = startLife(
-      bench,
+    const driver = createActionDriver(
+      env,
       handler,
       {
         type: 'KubernetesResource',
@@ -188,26 +188,30 @@ export async function tell(
       },
       { name: act.name },
     );
-    const found = look === undefined ? undefined : await kube.get(key);
-    await life.capture();
-    let result = await life.run();
-    if (act.lost && result.kind === 'succeeded') result = await life.settle();
+    const found = onAction === undefined ? undefined : await kube.get(key);
+    await driver.capture();
+    let result = await driver.run();
+    if (act.lost && result.kind === 'succeeded') result = await driver.settle();
     results.push(result);
-    if (result.kind === 'succeeded') done.push(life);
-    look?.(act, found, await kube.get(key));
+    if (result.kind === 'succeeded') done.push(driver);
+    onAction?.(act, found, await kube.get(key));
     await after?.();
   }
-  for (const life of done.reverse()) {
-    const result = await life.undo();
+  for (const driver of done.reverse()) {
+    const result = await driver.undo();
     results.push(result);
     if (result.kind !== 'succeeded' && result.kind !== 'skipped') break;
     await after?.();
   }
-  return { before, left: essence(await kube.get(key)), results };
+  return { before, left: comparableObject(await kube.get(key)), results };
 }
 
 /** Describes what went wrong in a scenario. Returns undefined if the object was restored. */
-export function faultOf({ before, left, results }: Awaited<ReturnType<typeof tell>>): string | undefined {
+export function describeUndoFailure({
+  before,
+  left,
+  results,
+}: Awaited<ReturnType<typeof runUndoScenario>>): string | undefined {
   const stopped = results.find(({ kind }) => kind === 'retry' || kind === 'interrupted');
   if (stopped !== undefined) return `a step did not finish: ${JSON.stringify(stopped)}`;
   const refused = results.filter(({ kind }) => kind === 'failed').filter((one) => !isExpected(one));
@@ -224,11 +228,14 @@ const isExpected = (result: AttemptResult): boolean =>
   result.effect === 'None';
 
 /** Creates an in-memory server and the execution that runs all actions. */
-export function memoryBench(): { bench: Bench; api: ReturnType<typeof createMemoryApi> } {
+export function createMemoryEnvironment(): {
+  env: ActionTestEnvironment;
+  api: ReturnType<typeof createMemoryApi>;
+} {
   const api = createMemoryApi();
   const uid = '0dd0c0de-0000-4000-8000-000000000000';
   const namespace = 'memory';
-  const bench: Bench = {
+  const env: ActionTestEnvironment = {
     kube: api.kube,
     namespace,
     run: {
@@ -243,11 +250,11 @@ export function memoryBench(): { bench: Bench; api: ReturnType<typeof createMemo
     },
     close: () => Promise.resolve(),
   };
-  return { bench, api };
+  return { env, api };
 }
 
 /** Returns the fields that other managers owned and that no longer exist. */
-function takenFromOthers(
+function removedForeignFields(
   name: string,
   found: KubeObject | undefined,
   left: KubeObject | undefined,
@@ -270,55 +277,55 @@ function pathsOf(fields: Record<string, unknown>): string[][] {
 
 const isThere = (object: unknown, path: readonly string[]): boolean =>
   path.reduce<unknown>(
-    (value, key) => (typeof value === 'object' && value !== null ? (value as Body)[key] : undefined),
+    (value, key) => (typeof value === 'object' && value !== null ? (value as ObjectBody)[key] : undefined),
     object,
   ) !== undefined;
 
 /** Property: undo restores the initial object, and every write uses the right field manager and validation mode. */
 export const undoProperty = (counts: { stories: number; steps: number }) =>
   fc.asyncProperty(fc.gen(), async (g) => {
-    const story = storyOf(diceOf(g), THINGS, 5);
-    const { bench, api } = memoryBench();
-    const wrong: string[] = [];
+    const scenario = generateUndoScenario(createDice(g), THINGS, 5);
+    const { env, api } = createMemoryEnvironment();
+    const problems: string[] = [];
     api.onWrite = ({ manager, fieldValidation }) => {
       const isOwn = manager.startsWith('drover/') && fieldValidation === 'Strict';
       const isOther = (manager === 'drover' || manager === 'kubectl') && fieldValidation === undefined;
-      if (!isOwn && !isOther) wrong.push(`${manager} wrote with fieldValidation ${fieldValidation}`);
+      if (!isOwn && !isOther) problems.push(`${manager} wrote with fieldValidation ${fieldValidation}`);
     };
-    const told = await tell(story, {
-      bench,
+    const outcome = await runUndoScenario(scenario, {
+      env,
       kind: THINGS,
       name: 'thing',
-      look({ name, operation, body }, found, left) {
+      onAction({ name, operation, body }, found, left) {
         if (operation !== 'Apply') return;
-        const taken = takenFromOthers(name, found, left)
+        const taken = removedForeignFields(name, found, left)
           // The server, not the action, removes the address when the type changes.
           .filter((path) => path !== 'spec.address')
           // An applied map may replace a value of another type.
           .filter((path) => !path.startsWith('spec.open') || !JSON.stringify(body).includes('open'));
-        if (taken.length > 0) wrong.push(`${name} removed ${taken.join(', ')}`);
+        if (taken.length > 0) problems.push(`${name} removed ${taken.join(', ')}`);
       },
     });
     counts.stories += 1;
-    counts.steps += told.results.length;
-    const fault = faultOf(told) ?? wrong[0];
-    if (fault !== undefined) throw new Error(`${fault}\n${JSON.stringify(story)}`);
+    counts.steps += outcome.results.length;
+    const fault = describeUndoFailure(outcome) ?? problems[0];
+    if (fault !== undefined) throw new Error(`${fault}\n${JSON.stringify(scenario)}`);
   });
 
 /** Property: undo keeps concurrent writes to fields that no action sets, and restores everything else. */
-export const companyProperty = fc.asyncProperty(fc.gen(), async (g) => {
-  const dice = diceOf(g);
-  const kind: Kind = { ...THINGS, fields: dataOf };
-  const drawn = storyOf(dice, kind, 5);
-  const acts = drawn.acts.filter(({ operation }) => operation === 'Apply' || operation === 'Patch');
+export const concurrentWritersProperty = fc.asyncProperty(fc.gen(), async (g) => {
+  const dice = createDice(g);
+  const kind: UndoFuzzKind = { ...THINGS, fields: generateDataField };
+  const generated = generateUndoScenario(dice, kind, 5);
+  const acts = generated.acts.filter(({ operation }) => operation === 'Apply' || operation === 'Patch');
   // Removing a whole map would also remove the entries that other writers added.
-  const story = { ...drawn, initial: drawn.initial ?? {}, acts: acts.map(withoutNullMaps) };
-  const { bench } = memoryBench();
-  const { kube, namespace } = bench;
+  const scenario = { ...generated, initial: generated.initial ?? {}, acts: acts.map(withoutNullMaps) };
+  const { env } = createMemoryEnvironment();
+  const { kube, namespace } = env;
   const key = { ...kind.identity, name: 'thing', namespace };
-  const theirs = { metadata: { labels: {} as Body }, data: {} as Body };
-  const told = await tell(story, {
-    bench,
+  const theirs = { metadata: { labels: {} as ObjectBody }, data: {} as ObjectBody };
+  const outcome = await runUndoScenario(scenario, {
+    env,
     kind,
     name: 'thing',
     async after() {
@@ -333,12 +340,12 @@ export const companyProperty = fc.asyncProperty(fc.gen(), async (g) => {
     },
   });
   // The server treats an empty map as absent.
-  const expected = pruned(mergePatch(told.before, theirs));
-  const fault = faultOf({ ...told, before: expected, left: pruned(told.left) });
-  if (fault !== undefined) throw new Error(`${fault}\n${JSON.stringify(story)}`);
+  const expected = pruned(mergePatch(outcome.before, theirs));
+  const fault = describeUndoFailure({ ...outcome, before: expected, left: pruned(outcome.left) });
+  if (fault !== undefined) throw new Error(`${fault}\n${JSON.stringify(scenario)}`);
 });
 
-const withoutNullMaps = (act: Act): Act => {
+const withoutNullMaps = (act: UndoScenarioAction): UndoScenarioAction => {
   const { metadata = {}, ...rest } = act.body;
   const kept = (map: object): object =>
     Object.fromEntries(Object.entries(map).filter(([, value]) => value !== null));
@@ -346,7 +353,7 @@ const withoutNullMaps = (act: Act): Act => {
 };
 
 function pruned(object: unknown): unknown {
-  const { metadata, data, ...rest } = object as Body;
+  const { metadata, data, ...rest } = object as ObjectBody;
   const kept = (map: object = {}): object =>
     Object.fromEntries(Object.entries(map).filter(([, value]) => Object.keys(value as object).length > 0));
   return { ...rest, ...kept({ data: data ?? {} }), metadata: kept(metadata) };

@@ -4,24 +4,24 @@
  */
 import type { ClusterResults } from '../../../api/migration/stages.js';
 import type { KubeClient } from '../../../kube/client.js';
-import type { Oracle } from '../../../local/hubs/simulator/run.js';
+import type { HubSimulatorState } from '../../../local/hubs/simulator/run.js';
 import {
   ADDON_CONFIG,
   HUB_TYPES,
   MANAGED_ACCOUNT,
-  type Things,
+  type SimulatedObjects,
 } from '../../../local/hubs/simulator/world.js';
 
 type Reader = Pick<KubeClient, 'get'>;
 
-export interface Audited {
+export interface MigrationAuditInput {
   name: string;
   from: string;
   to: string;
   global: Reader;
   source: Reader;
   target: Reader;
-  oracle: Pick<Oracle, 'clusters' | 'violations'>;
+  oracle: Pick<HubSimulatorState, 'clusters' | 'violations'>;
   results: ClusterResults;
 }
 
@@ -29,21 +29,21 @@ const TRACES = /dr\.bkbcs|\/migrating|disable-auto-import|"migration-/;
 const RBAC = 'rbac.authorization.k8s.io/v1';
 
 /** Returns the violations after a migration that should have left nothing pending. */
-export async function audit(audited: Audited): Promise<string[]> {
-  const clusters = await Promise.all(Object.keys(audited.results).map((name) => auditCluster(audited, name)));
+export async function auditMigration(input: MigrationAuditInput): Promise<string[]> {
+  const clusters = await Promise.all(Object.keys(input.results).map((name) => auditCluster(input, name)));
   return [
     ...(clusters.length === 0 ? ['there are no results'] : clusters.flat()),
-    ...(await leftovers(audited)),
+    ...(await findLeftovers(input)),
   ];
 }
 
 async function auditCluster(
-  { from, to, source, target, oracle, results }: Audited,
+  { from, to, source, target, oracle, results }: MigrationAuditInput,
   name: string,
 ): Promise<string[]> {
   const result = results[name]?.result ?? '';
   const [hub, here, there] = result === 'Migrated' ? [to, target, source] : [from, source, target];
-  const cluster = await here.get<Things['cluster']>({ ...HUB_TYPES.cluster, name });
+  const cluster = await here.get<SimulatedObjects['cluster']>({ ...HUB_TYPES.cluster, name });
   const findings = [
     result.endsWith('Pending') && JSON.stringify(results[name]),
     oracle.violations[name],
@@ -59,7 +59,7 @@ async function auditCluster(
     .map((finding) => `${name} (${result}): ${finding}`);
 }
 
-async function leftovers({ name, to, global, source, target }: Audited): Promise<string[]> {
+async function findLeftovers({ name, to, global, source, target }: MigrationAuditInput): Promise<string[]> {
   const objects = await Promise.all([
     global.get({ ...MANAGED_ACCOUNT, namespace: to, name }),
     source.get({ ...HUB_TYPES.secret, namespace: 'multicluster-engine', name: `bootstrap-${to}` }),
@@ -73,7 +73,10 @@ async function leftovers({ name, to, global, source, target }: Audited): Promise
       }),
     ),
   ]);
-  const manager = await target.get<Things['manager']>({ ...HUB_TYPES.manager, name: 'cluster-manager' });
+  const manager = await target.get<SimulatedObjects['manager']>({
+    ...HUB_TYPES.manager,
+    name: 'cluster-manager',
+  });
   const settings = JSON.stringify({
     ...manager?.spec.registrationConfiguration,
     ...manager?.metadata.annotations,

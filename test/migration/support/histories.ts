@@ -6,7 +6,10 @@ import { isRecording, recordHistory } from '../../compat/record/output.js';
 type History = Parameters<typeof historyToJSON>[0];
 
 /** Fetches the histories of a run and its batches, keyed by workflow ID. */
-export async function historiesOf(client: Client, workflowId: string): Promise<Map<string, History>> {
+export async function fetchMigrationHistories(
+  client: Client,
+  workflowId: string,
+): Promise<Map<string, History>> {
   const run = client.workflow.getHandle(workflowId);
   await run.result();
   const history = await run.fetchHistory();
@@ -22,19 +25,23 @@ export async function historiesOf(client: Client, workflowId: string): Promise<M
 }
 
 /** Returns all text in a history, with its payloads decompressed. */
-export async function textOf(value: unknown): Promise<string> {
+export async function extractHistoryText(value: unknown): Promise<string> {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array)
     return typeof value === 'string' ? value : '';
   if (!('data' in value && value.data instanceof Uint8Array))
-    return (await Promise.all(Object.values(value).map(textOf))).join(' ');
+    return (await Promise.all(Object.values(value).map(extractHistoryText))).join(' ');
   const [payload] =
     (await compressingConverter().payloadCodecs?.[0]?.decode([value as { data: Uint8Array }])) ?? [];
   return Buffer.from(payload?.data ?? []).toString();
 }
 
 /** While a release is being recorded, saves the histories of a run and its batches. */
-export async function record(client: Client, workflowId: string, name: string): Promise<void> {
+export async function recordMigrationHistories(
+  client: Client,
+  workflowId: string,
+  name: string,
+): Promise<void> {
   if (!isRecording()) return;
-  for (const [index, history] of [...(await historiesOf(client, workflowId)).values()].entries())
+  for (const [index, history] of [...(await fetchMigrationHistories(client, workflowId)).values()].entries())
     await recordHistory(`migration-${name}-${index}`, history);
 }

@@ -6,49 +6,54 @@ import { ANNOTATIONS } from '../../../api/core/group.js';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import {
   GLOBAL_HUB_NAMESPACE,
-  MARK,
+  MIGRATION_MARK,
   MIGRATION,
   MIGRATION_ANNOTATIONS,
 } from '../../../api/migration/names.js';
-import { readResults } from '../../../api/migration/results.js';
-import { conditionOf } from '../../../api/migration/run-record.js';
+import { parseClusterResults } from '../../../api/migration/results.js';
+import { findMigrationCondition } from '../../../api/migration/run-record.js';
 import type { Migration, MigrationSpec } from '../../../api/migration/schema.js';
-import { isEndPhase, type ClusterResults } from '../../../api/migration/stages.js';
+import { isMigrationEndPhase, type ClusterResults } from '../../../api/migration/stages.js';
 import type { KubeMeta } from '../../../kube/object.js';
-import { openHubs, type HubControl } from '../../../local/hubs/control.js';
+import { openSimulatedHubs, type HubControl } from '../../../local/hubs/control.js';
 import { hubPaths } from '../../../local/hubs/records.js';
-import type { Knobs } from '../../../local/hubs/simulator/knobs.js';
+import type { DelaySettings } from '../../../local/hubs/simulator/knobs.js';
 import { down, up } from '../../../local/index.js';
 import { dataPaths } from '../../../local/paths.js';
-import { isAlive, readState, type HubsOptions, type ProcessName } from '../../../local/state.js';
+import {
+  isRecordedProcessAlive,
+  readState,
+  type HubsOptions,
+  type ProcessName,
+} from '../../../local/state.js';
 import { compressingConverter } from '../../../runtime/compression.js';
-import { audit } from './audit.js';
+import { auditMigration } from './audit.js';
 
-export type Stand = Awaited<ReturnType<typeof openStand>>;
-export type Handle = ReturnType<typeof handleOf>;
+export type MigrationTestEnvironment = Awaited<ReturnType<typeof startMigrationTestEnvironment>>;
+export type MigrationHandle = ReturnType<typeof createMigrationHandle>;
 
 /** Namespaces served in addition to the default one: one without admission, and one that a test deletes. */
-export const UNADMITTED = 'unadmitted';
-export const DOOMED = 'doomed';
+export const NO_ADMISSION_NAMESPACE = 'unadmitted';
+export const DISPOSABLE_NAMESPACE = 'doomed';
 
 const SETTINGS = {
-  DROVER_MIGRATION_NAMESPACES: [GLOBAL_HUB_NAMESPACE, UNADMITTED, DOOMED].join(','),
+  DROVER_MIGRATION_NAMESPACES: [GLOBAL_HUB_NAMESPACE, NO_ADMISSION_NAMESPACE, DISPOSABLE_NAMESPACE].join(','),
   DROVER_SILENCE: '2s',
   DROVER_ORPHAN_INTERVAL: '2s',
   DROVER_ORPHAN_CONFIRM: '1s',
   DROVER_PREVIOUS_CONTROLLER_CHECK: '2s',
 };
 
-export const fresh = (prefix: string): string => `${prefix}-${randomBytes(3).toString('hex')}`;
+export const randomName = (prefix: string): string => `${prefix}-${randomBytes(3).toString('hex')}`;
 
 /** @param options.durable keeps Temporal's data on disk, so that Temporal can be killed */
-export async function openStand(
+export async function startMigrationTestEnvironment(
   dataDir: string,
   options: { hubs?: Partial<HubsOptions>; bridge?: Record<string, string>; durable?: boolean } = {},
 ) {
   const paths = dataPaths(dataDir);
   /** Starts the processes that are not running. */
-  const revive = (hubs = options.hubs) =>
+  const restartDead = (hubs = options.hubs) =>
     up({
       dataDir,
       ephemeral: options.durable !== true,
@@ -62,8 +67,8 @@ export async function openStand(
       hubs: { names: ['hub-a', 'hub-b'], ...hubs },
       progress: () => undefined,
     });
-  const { endpoints } = await revive();
-  const hubs = await openHubs(dataDir);
+  const { endpoints } = await restartDead();
+  const hubs = await openSimulatedHubs(dataDir);
   const connection = await Connection.connect({ address: endpoints.temporal });
   const processOf = async (name: ProcessName, hub?: string) => {
     const record = (await readState((hub === undefined ? paths : hubPaths(paths, hub)).state))?.processes[
@@ -76,22 +81,22 @@ export async function openStand(
     ...hubs,
     dataDir,
     endpoints,
-    revive: revive,
+    restartDead,
     processOf,
     temporal: new Client({ connection, dataConverter: compressingConverter() }),
     /** Creates clusters and returns their names. */
     async clusters(
       count: number,
-      { on = 'hub-a', ...knobs }: Knobs & { on?: string } = {},
+      { on = 'hub-a', ...delays }: DelaySettings & { on?: string } = {},
     ): Promise<[string, ...string[]]> {
-      const names = Array.from({ length: count }, () => fresh('c'));
-      const isHeld = Object.keys(knobs).length > 0;
+      const names = Array.from({ length: count }, () => randomName('c'));
+      const isHeld = Object.keys(delays).length > 0;
       await hubs.addClusters(on, names, { leaseSeconds: isHeld ? 3 : 15 });
-      if (isHeld) await hubs.setKnobs(names, knobs);
+      if (isHeld) await hubs.setDelays(names, delays);
       return names as [string, ...string[]];
     },
     /** Waits until the clusters have left their hub. */
-    flipped: (...names: string[]) =>
+    waitUntilFlipped: (...names: string[]) =>
       poll(
         () => hubs.oracle(),
         ({ clusters }) => names.every((name) => clusters[name] === null),
@@ -100,19 +105,19 @@ export async function openStand(
       clusters: string[] | undefined,
       spec: Partial<MigrationSpec> = {},
       metadata: Partial<KubeMeta> = {},
-    ): Promise<Handle> {
+    ): Promise<MigrationHandle> {
       const created = await hubs.global.create<Migration>({
         ...MIGRATION,
-        metadata: { namespace: GLOBAL_HUB_NAMESPACE, name: fresh('m'), ...metadata },
+        metadata: { namespace: GLOBAL_HUB_NAMESPACE, name: randomName('m'), ...metadata },
         spec: { from: 'hub-a', to: 'hub-b', includedManagedClusters: clusters, ...spec },
       });
-      return handleOf(hubs, created);
+      return createMigrationHandle(hubs, created);
     },
     async kill(name: ProcessName, hub?: string): Promise<void> {
       const record = await processOf(name, hub);
-      if (await isAlive(record)) process.kill(record.pid, 'SIGKILL');
+      if (await isRecordedProcessAlive(record)) process.kill(record.pid, 'SIGKILL');
       await poll(
-        () => isAlive(record),
+        () => isRecordedProcessAlive(record),
         (alive) => !alive,
       );
     },
@@ -123,7 +128,7 @@ export async function openStand(
   };
 }
 
-function handleOf(hubs: HubControl, created: Migration) {
+function createMigrationHandle(hubs: HubControl, created: Migration) {
   const { global } = hubs;
   const { namespace, name, uid } = created.metadata;
   const { from, to } = created.spec;
@@ -133,7 +138,8 @@ function handleOf(hubs: HubControl, created: Migration) {
     (await global.get<{ data: Record<string, string> }>({ ...key, ...HUB_KINDS.configMap }))?.data;
   const annotate = (annotations: Record<string, string>) =>
     global.patch(key, { metadata: { annotations } }, { kind: 'merge' });
-  const locks = async () => (await global.list(HUB_KINDS.lease, { labelSelector: `${MARK}=${uid}` })).items;
+  const locks = async () =>
+    (await global.list(HUB_KINDS.lease, { labelSelector: `${MIGRATION_MARK}=${uid}` })).items;
   const events = async () =>
     (
       await global.list<{ reason: string; message: string }>(
@@ -145,7 +151,7 @@ function handleOf(hubs: HubControl, created: Migration) {
     poll(
       read,
       ({ metadata, status }) =>
-        isEndPhase(status?.phase) &&
+        isMigrationEndPhase(status?.phase) &&
         !metadata.finalizers?.length &&
         !metadata.annotations?.[MIGRATION_ANNOTATIONS.request],
     );
@@ -158,8 +164,9 @@ function handleOf(hubs: HubControl, created: Migration) {
     locks,
     events,
     ended,
-    results: async () => readResults(await data()),
-    says: (type: string, text: string) => poll(read, (now) => conditionOf(now, type)?.message.includes(text)),
+    results: async () => parseClusterResults(await data()),
+    waitForMessage: (type: string, text: string) =>
+      poll(read, (now) => findMigrationCondition(now, type)?.message.includes(text)),
     cancel: () => annotate({ [ANNOTATIONS.cancel]: 'true' }),
     request: (what: string) => annotate({ [MIGRATION_ANNOTATIONS.request]: what }),
     gone: () =>
@@ -180,8 +187,8 @@ function handleOf(hubs: HubControl, created: Migration) {
       )) ?? '',
     /** @param expected the results to check, for a migration that was deleted along with its own */
     async audit(expected?: ClusterResults): Promise<string[]> {
-      const results = expected ?? readResults(await data());
-      const findings = await audit({
+      const results = expected ?? parseClusterResults(await data());
+      const findings = await auditMigration({
         name,
         from,
         to,

@@ -1,40 +1,40 @@
 /** A test application with a DRPlacementControl, observed and controlled as its owner would. */
 import { randomBytes } from 'node:crypto';
-import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
-import { conditionOf, homeOf, isAtRest } from '../../../api/placement/control.js';
+import { parseEpochAnnotation } from '../../../api/core/epoch-annotation.js';
+import { findRamenCondition, primaryClusterOf, isDrpcIdle } from '../../../api/placement/control.js';
 import { DRPC } from '../../../api/placement/names.js';
 import type { DRPlacementControl, ManagedClusterView } from '../../../api/placement/types.js';
 import { isAlreadyExists, isRetryable, KubeError } from '../../../kube/error.js';
-import { KINDS, type Decision } from '../../../local/placement/kinds.js';
-import { applicationOf, sampleProtection } from '../../../local/placement/sample.js';
+import { SIM_KINDS, type SimDecision } from '../../../local/placement/kinds.js';
+import { sampleApplication, sampleProtection } from '../../../local/placement/sample.js';
 import { poll } from '../../support/poll.js';
-import { violationsOf } from './invariants.js';
-import { lost, type SiteName, type Stand } from './stand.js';
+import { findInvariantViolations } from './invariants.js';
+import { findLostLines, type SimClusterName, type PlacementTestEnv } from './stand.js';
 
 /** Retries a request while the hub is unavailable. */
-async function insisting<T>(ask: () => Promise<T>): Promise<T> {
-  const tried = (): Promise<T[]> =>
-    ask().then(
-      (answer) => [answer],
+async function withRetries<T>(send: () => Promise<T>): Promise<T> {
+  const attempt = (): Promise<T[]> =>
+    send().then(
+      (response) => [response],
       (error: unknown) => {
         if (error instanceof KubeError && !isRetryable(error) && error.code !== 404) throw error;
         return [];
       },
     );
-  return (await poll(tried, (answers) => answers.length > 0))[0] as T;
+  return (await poll(attempt, (responses) => responses.length > 0))[0] as T;
 }
 
-export class Application {
+export class TestApplication {
   readonly namespace: string;
   readonly key: typeof DRPC & { namespace: string; name: string };
-  readonly #env: Stand;
+  readonly #env: PlacementTestEnv;
   /** Lines that a failover or a test failover was allowed to lose. */
   readonly #excused = new Set<string>();
   /** The cluster whose copy is being discarded, and the lines from it that must still survive. */
-  #givenUp: { site: SiteName; kept: Set<string> } | undefined;
+  #givenUp: { site: SimClusterName; kept: Set<string> } | undefined;
 
-  constructor(stand: Stand, prefix: string) {
-    this.#env = stand;
+  constructor(env: PlacementTestEnv, prefix: string) {
+    this.#env = env;
     this.namespace = `${prefix}-${randomBytes(3).toString('hex')}`;
     this.key = { ...DRPC, namespace: this.namespace, name: 'app' };
   }
@@ -43,12 +43,12 @@ export class Application {
   async create({ spec, storageClass }: { spec?: object; storageClass?: string } = {}): Promise<this> {
     const { namespace } = this;
     const objects = [
-      { ...KINDS.namespace, metadata: { name: namespace } },
-      applicationOf(namespace, storageClass),
+      { ...SIM_KINDS.namespace, metadata: { name: namespace } },
+      sampleApplication(namespace, storageClass),
       ...sampleProtection({ namespace, name: 'app' }, spec),
     ];
     for (const object of objects)
-      await insisting(() =>
+      await withRetries(() =>
         this.#env.hub.create(object).catch((error: unknown) => {
           if (!isAlreadyExists(error)) throw error;
         }),
@@ -57,14 +57,14 @@ export class Application {
   }
 
   /** Creates the application, and waits until it runs on east with a replica on west. */
-  async deploy(options?: Parameters<Application['create']>[0]): Promise<this> {
+  async deploy(options?: Parameters<TestApplication['create']>[0]): Promise<this> {
     await this.create(options);
-    await this.restsOn('east');
+    await this.waitUntilIdleOn('east');
     return this;
   }
 
   get(): Promise<DRPlacementControl | undefined> {
-    return insisting(() => this.#env.hub.get<DRPlacementControl>(this.key));
+    return withRetries(() => this.#env.hub.get<DRPlacementControl>(this.key));
   }
 
   async until(test: (control: DRPlacementControl) => boolean): Promise<DRPlacementControl> {
@@ -81,27 +81,27 @@ export class Application {
         return read.control;
       },
       (control) => control !== undefined && test(control),
-      this.#env.patienceMs,
+      this.#env.timeoutMs,
     )) as DRPlacementControl;
   }
 
   /** Waits until a condition has the given reason or status. @returns the condition's message */
-  async says(type: string, word: string): Promise<string> {
+  async waitForCondition(type: string, reasonOrStatus: string): Promise<string> {
     const control = await this.until((now) =>
-      [conditionOf(now, type)?.reason, conditionOf(now, type)?.status].includes(word),
+      [findRamenCondition(now, type)?.reason, findRamenCondition(now, type)?.status].includes(reasonOrStatus),
     );
-    return conditionOf(control, type)?.message ?? '';
+    return findRamenCondition(control, type)?.message ?? '';
   }
 
   /** Waits until a step has finished its write and is waiting. */
-  async waitsAt(step: string): Promise<void> {
+  async waitUntilWaitingAt(step: string): Promise<void> {
     await this.until(
-      (now) => conditionOf(now, 'Progressing')?.message?.startsWith(`${step}: waiting`) === true,
+      (now) => findRamenCondition(now, 'Progressing')?.message?.startsWith(`${step}: waiting`) === true,
     );
   }
 
   patch(changes: object): Promise<DRPlacementControl> {
-    return insisting(() => this.#env.hub.patch<DRPlacementControl>(this.key, changes, { kind: 'merge' }));
+    return withRetries(() => this.#env.hub.patch<DRPlacementControl>(this.key, changes, { kind: 'merge' }));
   }
 
   async annotate(verb: string, text: string): Promise<void> {
@@ -109,24 +109,24 @@ export class Application {
   }
 
   /** Requests a failover. Lines that the target does not have yet may be lost. */
-  async failOver(to: SiteName): Promise<void> {
-    await this.keepsOnly(to);
+  async failOver(to: SimClusterName): Promise<void> {
+    await this.allowLossOfLinesNotOn(to);
     await this.patch({ spec: { action: 'Failover', failoverCluster: to, dryRun: null } });
   }
 
-  async relocate(to: SiteName): Promise<void> {
+  async relocate(to: SimClusterName): Promise<void> {
     await this.patch({ spec: { action: 'Relocate', preferredCluster: to, dryRun: null } });
   }
 
   /** Starts a test failover. Lines that the test copy writes may be lost. */
-  async test(on: SiteName): Promise<void> {
-    await this.keepsOnly(on === 'east' ? 'west' : 'east');
+  async test(on: SimClusterName): Promise<void> {
+    await this.allowLossOfLinesNotOn(on === 'east' ? 'west' : 'east');
     await this.patch({ spec: { action: 'Failover', failoverCluster: on, dryRun: true } });
     await this.until(({ status }) => status?.progression === 'TestingFailover');
   }
 
   /** Until the application is next idle, allows the loss of the other cluster's lines that `site` does not have yet. */
-  async keepsOnly(site: SiteName): Promise<void> {
+  async allowLossOfLinesNotOn(site: SimClusterName): Promise<void> {
     this.#givenUp = {
       site: site === 'east' ? 'west' : 'east',
       kept: new Set(await this.#read('lines', site)),
@@ -138,12 +138,12 @@ export class Application {
    *
    * @throws Error if an invariant was violated or a line was lost unexpectedly
    */
-  async restsOn(site: SiteName): Promise<DRPlacementControl> {
+  async waitUntilIdleOn(site: SimClusterName): Promise<DRPlacementControl> {
     const control = await this.until(
       (now) =>
-        isAtRest(now) &&
-        homeOf(now) === site &&
-        conditionOf(now, 'Protected')?.status === 'True' &&
+        isDrpcIdle(now) &&
+        primaryClusterOf(now) === site &&
+        findRamenCondition(now, 'Protected')?.status === 'True' &&
         now.status?.lastGroupSyncTime !== undefined,
     );
     await this.#env.history.reach(control.metadata.resourceVersion);
@@ -153,27 +153,27 @@ export class Application {
   }
 
   /** Returns the update interval of a cluster's view, in seconds. */
-  async paceOf(site: SiteName): Promise<number | undefined> {
+  async viewIntervalOf(site: SimClusterName): Promise<number | undefined> {
     return (await this.#env.hub.get<ManagedClusterView>(this.viewKey(site)))?.spec.scope
       .updateIntervalSeconds;
   }
 
   violations(): string[] {
-    return violationsOf(this.#env.history.versions, this.namespace);
+    return findInvariantViolations(this.#env.history.versions, this.namespace);
   }
 
   /** Waits until the application writes another line on a cluster. */
-  async writesOn(site: SiteName): Promise<void> {
+  async waitForWriteOn(site: SimClusterName): Promise<void> {
     const { length } = await this.#read('written', site);
     await poll(
       () => this.#read('written', site),
       (lines) => lines.length > length,
-      this.#env.patienceMs,
+      this.#env.timeoutMs,
     );
   }
 
-  async #losses(site: SiteName): Promise<string[]> {
-    await this.writesOn(site);
+  async #losses(site: SimClusterName): Promise<string[]> {
+    await this.waitForWriteOn(site);
     const images = await this.#images(site);
     if (images.length !== 1) return [`expected one volume on ${site}, found: ${images.join(', ')}`];
     // Shared storage has one copy.
@@ -184,23 +184,23 @@ export class Application {
         if (!givenUp.kept.has(line)) this.#excused.add(line);
     this.#givenUp = undefined;
     const written = [...(await this.#read('written', 'east')), ...(await this.#read('written', 'west'))];
-    const missing = lost(written, [...(await this.#read('lines', site)), ...this.#excused]);
+    const missing = findLostLines(written, [...(await this.#read('lines', site)), ...this.#excused]);
     if (missing.length > 0) return [`${missing.length} lines are lost, starting with "${missing[0]}"`];
     // Make sure that the next move finds a complete copy on the peer.
     const newest = (await this.#read('lines', site)).at(-1) ?? '';
     await poll(
       () => this.#read('lines', site === 'east' ? 'west' : 'east'),
       (lines) => lines.includes(newest),
-      this.#env.patienceMs,
+      this.#env.timeoutMs,
     );
     return [];
   }
 
-  async #images(site: SiteName): Promise<string[]> {
+  async #images(site: SimClusterName): Promise<string[]> {
     return (await this.#env[site].images()).filter((image) => image.includes(`${this.namespace}.`));
   }
 
-  async #read(what: 'lines' | 'written', site: SiteName): Promise<string[]> {
+  async #read(what: 'lines' | 'written', site: SimClusterName): Promise<string[]> {
     return (
       await Promise.all((await this.#images(site)).map((image) => this.#env[site][what](image)))
     ).flat();
@@ -225,8 +225,8 @@ export class Application {
 
   /** Returns the clusters in the PlacementDecision, with retained ones in parentheses. */
   async decisions(): Promise<string[]> {
-    const found = await this.#env.hub.get<Decision>({
-      ...KINDS.decision,
+    const found = await this.#env.hub.get<SimDecision>({
+      ...SIM_KINDS.decision,
       namespace: this.namespace,
       name: 'app-decision-1',
     });
@@ -235,16 +235,16 @@ export class Application {
     );
   }
 
-  workKey(site: SiteName) {
-    return { ...KINDS.work, namespace: site, name: `app-${this.namespace}-vrg-mw` };
+  workKey(site: SimClusterName) {
+    return { ...SIM_KINDS.work, namespace: site, name: `app-${this.namespace}-vrg-mw` };
   }
 
-  viewKey(site: SiteName) {
-    return { ...KINDS.view, namespace: site, name: `app-${this.namespace}-vrg-mcv` };
+  viewKey(site: SimClusterName) {
+    return { ...SIM_KINDS.view, namespace: site, name: `app-${this.namespace}-vrg-mcv` };
   }
 
   /** Waits for an Event. @returns its message */
-  async event(reason: string, part = ''): Promise<string> {
+  async waitForEvent(reason: string, part = ''): Promise<string> {
     const read = async (): Promise<string[]> => {
       const { items } = await this.#env.hub.list<{ reason: string; note: string }>(
         { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
@@ -252,8 +252,8 @@ export class Application {
       );
       return items.map((event) => `${event.reason}: ${event.note}`);
     };
-    const isMeant = (event: string): boolean => event.startsWith(`${reason}:`) && event.includes(part);
-    return (await poll(read, (events) => events.some(isMeant))).find(isMeant) ?? '';
+    const matches = (event: string): boolean => event.startsWith(`${reason}:`) && event.includes(part);
+    return (await poll(read, (events) => events.some(matches))).find(matches) ?? '';
   }
 
   /** Grants a subject the given verbs on the DRPlacementControl. */
@@ -277,25 +277,27 @@ export class Application {
   }
 
   async workflow() {
-    const { metadata } = await this.until((control) => annotatedEpoch(control.metadata) !== undefined);
-    return this.#env.temporal.workflow.getHandle(annotatedEpoch(metadata)?.workflowId ?? '');
+    const { metadata } = await this.until((control) => parseEpochAnnotation(control.metadata) !== undefined);
+    return this.#env.temporal.workflow.getHandle(parseEpochAnnotation(metadata)?.workflowId ?? '');
   }
 
-  async gone(): Promise<void> {
+  async waitUntilDeleted(): Promise<void> {
     await poll(
       () => this.get(),
       (control) => control === undefined,
-      this.#env.patienceMs,
+      this.#env.timeoutMs,
     );
   }
 
   /** Deletes the DRPlacementControl, and then the workload, which would otherwise keep writing. */
   async remove(): Promise<void> {
     const { hub } = this.#env;
-    await insisting(() => hub.delete(this.key));
-    await this.gone();
-    await insisting(() => hub.delete({ ...KINDS.configMap, namespace: this.namespace, name: 'app' }));
+    await withRetries(() => hub.delete(this.key));
+    await this.waitUntilDeleted();
+    await withRetries(() => hub.delete({ ...SIM_KINDS.configMap, namespace: this.namespace, name: 'app' }));
     for (const { kube } of [this.#env.east, this.#env.west])
-      await insisting(() => kube.delete({ ...KINDS.deployment, namespace: this.namespace, name: 'app' }));
+      await withRetries(() =>
+        kube.delete({ ...SIM_KINDS.deployment, namespace: this.namespace, name: 'app' }),
+      );
   }
 }

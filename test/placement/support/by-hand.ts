@@ -1,15 +1,15 @@
 /** Writes Ramen manifests directly, to test the simulators without Drover. */
 import type { KubeObject } from '../../../kube/object.js';
-import type { Claim, Vrg } from '../../../local/placement/kinds.js';
-import { KINDS } from '../../../local/placement/kinds.js';
-import { profileOf } from '../../../local/placement/hub-objects.js';
-import { SITES } from '../../../local/placement/records.js';
-import { applicationOf } from '../../../local/placement/sample.js';
+import type { SimClaim, SimVrg } from '../../../local/placement/kinds.js';
+import { SIM_KINDS } from '../../../local/placement/kinds.js';
+import { s3ProfileNameOf } from '../../../local/placement/hub-objects.js';
+import { SIM_CLUSTERS } from '../../../local/placement/records.js';
+import { sampleApplication } from '../../../local/placement/sample.js';
 import { poll, unique } from '../../support/stack.js';
-import type { SiteName, Stand, TestSite } from './stand.js';
+import type { SimClusterName, PlacementTestEnv, TestSite } from './stand.js';
 
 /** The desired state in a VRG manifest. */
-export interface Want {
+export interface ManualVrgSpec {
   replicationState: 'primary' | 'secondary';
   action?: 'Failover' | 'Relocate';
   prepareForFinalSync?: boolean;
@@ -20,81 +20,86 @@ export interface Want {
 }
 
 /** An application and its Placement, which the test moves manually. */
-export interface Manual {
+export interface ManualApplication {
   name: string;
   /** Writes a VRG manifest, and waits until the agent has observed it. */
-  vrg(site: TestSite, want: Want): Promise<Vrg>;
+  applyVrg(site: TestSite, desired: ManualVrgSpec): Promise<SimVrg>;
   /** Reads the VRG from a cluster. */
-  seen(site: TestSite): Promise<Vrg | undefined>;
-  until(site: TestSite, what: (vrg: Vrg) => boolean): Promise<Vrg>;
+  getVrg(site: TestSite): Promise<SimVrg | undefined>;
+  until(site: TestSite, predicate: (vrg: SimVrg) => boolean): Promise<SimVrg>;
   /** Sets the placement decisions. All but the first are retained. */
-  place(...sites: SiteName[]): Promise<void>;
-  claim(site: TestSite): Promise<Claim | undefined>;
+  place(...sites: SimClusterName[]): Promise<void>;
+  claim(site: TestSite): Promise<SimClaim | undefined>;
   /** Returns the name of the image behind the application's volume on `site`, or on the first cluster that has one. */
   image(site?: TestSite): Promise<string>;
   /** Waits until the volume has at least `count` lines. */
-  writes(site: TestSite, count: number): Promise<string[]>;
+  waitForLines(site: TestSite, count: number): Promise<string[]>;
   /**
    * Creates the primary and secondary VRGs, places the workload, and waits until some lines are written and replicated.
    */
-  deploy(home: TestSite, peer: TestSite): Promise<void>;
+  deploy(primary: TestSite, peer: TestSite): Promise<void>;
   close(): Promise<void>;
 }
 
-const isTrue = (vrg: Vrg, ...types: string[]): boolean =>
+const isTrue = (vrg: SimVrg, ...types: string[]): boolean =>
   types.every((type) => {
     const condition = vrg.status?.conditions?.find((one) => one.type === type);
     return condition?.status === 'True' && condition.observedGeneration === vrg.metadata.generation;
   });
-const isLooked = (vrg: Vrg): boolean => vrg.status?.observedGeneration === vrg.metadata.generation;
+const isObserved = (vrg: SimVrg): boolean => vrg.status?.observedGeneration === vrg.metadata.generation;
 
 /** Whether the VRG is Primary and its volumes are ready. */
-export const isReady = (vrg: Vrg): boolean =>
-  isLooked(vrg) && vrg.status?.state === 'Primary' && isTrue(vrg, 'DataReady', 'ClusterDataReady');
-export const isSecondary = (vrg: Vrg): boolean => isLooked(vrg) && vrg.status?.state === 'Secondary';
-export const isProtected = (vrg: Vrg): boolean => isTrue(vrg, 'DataProtected');
+export const isVrgReady = (vrg: SimVrg): boolean =>
+  isObserved(vrg) && vrg.status?.state === 'Primary' && isTrue(vrg, 'DataReady', 'ClusterDataReady');
+export const isVrgSecondary = (vrg: SimVrg): boolean => isObserved(vrg) && vrg.status?.state === 'Secondary';
+export const isVrgProtected = (vrg: SimVrg): boolean => isTrue(vrg, 'DataProtected');
 
 /** Creates a namespace, a Placement and an application that is not placed yet. */
-export async function openManual(stand: Stand, prefix: string): Promise<Manual> {
-  const { hub } = stand;
+export async function createManualApplication(
+  env: PlacementTestEnv,
+  prefix: string,
+): Promise<ManualApplication> {
+  const { hub } = env;
   const name = unique(prefix);
   const create = (object: KubeObject): Promise<unknown> => hub.create(object);
-  await create({ ...KINDS.namespace, metadata: { name } });
-  await create({ ...KINDS.placement, metadata: { name: 'app', namespace: name }, spec: {} });
-  await create(applicationOf(name));
-  const decision = { ...KINDS.decision, namespace: name, name: 'app-decision-1' };
+  await create({ ...SIM_KINDS.namespace, metadata: { name } });
+  await create({ ...SIM_KINDS.placement, metadata: { name: 'app', namespace: name }, spec: {} });
+  await create(sampleApplication(name));
+  const decision = { ...SIM_KINDS.decision, namespace: name, name: 'app-decision-1' };
   await create({
-    ...KINDS.decision,
+    ...SIM_KINDS.decision,
     metadata: {
       name: decision.name,
       namespace: name,
       labels: { 'cluster.open-cluster-management.io/placement': 'app' },
     },
   });
-  const vrgKey = { ...KINDS.vrg, namespace: name, name };
-  const seen = (site: TestSite): Promise<Vrg | undefined> => site.kube.get<Vrg>(vrgKey);
-  const claim = (site: TestSite): Promise<Claim | undefined> =>
-    site.kube.get<Claim>({ ...KINDS.claim, namespace: name, name: 'data' });
-  const manual: Manual = {
+  const vrgKey = { ...SIM_KINDS.vrg, namespace: name, name };
+  const getVrg = (site: TestSite): Promise<SimVrg | undefined> => site.kube.get<SimVrg>(vrgKey);
+  const claim = (site: TestSite): Promise<SimClaim | undefined> =>
+    site.kube.get<SimClaim>({ ...SIM_KINDS.claim, namespace: name, name: 'data' });
+  const manual: ManualApplication = {
     name,
-    seen,
+    getVrg,
     claim,
-    async vrg(site, want) {
-      const before = await seen(site);
-      await writeWork(stand, site.name, name, want);
-      const was = before?.metadata.generation ?? 0;
+    async applyVrg(site, desired) {
+      const before = await getVrg(site);
+      await writeWork(env, site.name, name, desired);
+      const previousGeneration = before?.metadata.generation ?? 0;
       return manual.until(
         site,
         (vrg) =>
-          isLooked(vrg) &&
-          (before === undefined || (vrg.metadata.generation ?? 0) > was || saysSame(vrg, want)),
+          isObserved(vrg) &&
+          (before === undefined ||
+            (vrg.metadata.generation ?? 0) > previousGeneration ||
+            matchesDesired(vrg, desired)),
       );
     },
-    until: async (site, what) =>
+    until: async (site, predicate) =>
       (await poll(
-        () => seen(site),
-        (vrg) => vrg !== undefined && what(vrg),
-      )) as Vrg,
+        () => getVrg(site),
+        (vrg) => vrg !== undefined && predicate(vrg),
+      )) as SimVrg,
     async place(...sites) {
       const decisions = sites.map((clusterName, index) => ({
         clusterName,
@@ -103,61 +108,67 @@ export async function openManual(stand: Stand, prefix: string): Promise<Manual> 
       await hub.patch(decision, { status: { decisions } }, { kind: 'merge', subresource: 'status' });
     },
     async image(only) {
-      for (const site of only === undefined ? [stand.east, stand.west] : [only]) {
+      for (const site of only === undefined ? [env.east, env.west] : [only]) {
         const volumeName = (await claim(site))?.spec.volumeName;
         if (volumeName === undefined) continue;
         const volume = await site.kube.get<KubeObject & { spec: { csi: { volumeHandle: string } } }>({
-          ...KINDS.volume,
+          ...SIM_KINDS.volume,
           name: volumeName,
         });
         if (volume !== undefined) return volume.spec.csi.volumeHandle;
       }
       throw new Error('no volume yet');
     },
-    writes: async (site, count) => {
+    waitForLines: async (site, count) => {
       const image = await manual.image();
       return poll(
         () => site.lines(image),
         (lines) => lines.length >= count,
       );
     },
-    async deploy(home, peer) {
-      await manual.vrg(home, { replicationState: 'primary' });
-      await manual.until(home, isReady);
-      await manual.place(home.name);
+    async deploy(primary, peer) {
+      await manual.applyVrg(primary, { replicationState: 'primary' });
+      await manual.until(primary, isVrgReady);
+      await manual.place(primary.name);
       await poll(
-        () => claim(home),
+        () => claim(primary),
         (found) => found?.status?.phase === 'Bound',
       );
-      await manual.vrg(peer, { replicationState: 'secondary' });
+      await manual.applyVrg(peer, { replicationState: 'secondary' });
       await manual.until(
-        home,
+        primary,
         (vrg) => vrg.status?.lastGroupSyncTime !== undefined && isTrue(vrg, 'ClusterDataProtected'),
       );
-      await manual.writes(home, 5);
+      await manual.waitForLines(primary, 5);
       await poll(
         async () => peer.lines(await manual.image()),
         (lines) => lines.length > 0,
       );
     },
     async close() {
-      await hub.delete({ ...KINDS.configMap, namespace: name, name: 'app' });
-      for (const site of SITES) await hub.delete({ ...KINDS.work, namespace: site, name: workName(name) });
-      await hub.delete({ ...KINDS.namespace, name });
+      await hub.delete({ ...SIM_KINDS.configMap, namespace: name, name: 'app' });
+      for (const site of SIM_CLUSTERS)
+        await hub.delete({ ...SIM_KINDS.work, namespace: site, name: workName(name) });
+      await hub.delete({ ...SIM_KINDS.namespace, name });
     },
   };
   return manual;
 }
 
-const saysSame = ({ spec }: Vrg, want: Want): boolean =>
-  spec.replicationState === want.replicationState && (spec.action ?? '') === (want.action ?? '');
+const matchesDesired = ({ spec }: SimVrg, desired: ManualVrgSpec): boolean =>
+  spec.replicationState === desired.replicationState && (spec.action ?? '') === (desired.action ?? '');
 
 const workName = (name: string): string => `${name}-${name}-vrg-mw`;
 
-async function writeWork({ hub }: Stand, cluster: SiteName, name: string, want: Want): Promise<void> {
-  const { test, ...spec } = want;
+async function writeWork(
+  { hub }: PlacementTestEnv,
+  cluster: SimClusterName,
+  name: string,
+  desired: ManualVrgSpec,
+): Promise<void> {
+  const { test, ...spec } = desired;
   const vrg = {
-    ...KINDS.vrg,
+    ...SIM_KINDS.vrg,
     metadata: {
       name,
       namespace: name,
@@ -168,16 +179,16 @@ async function writeWork({ hub }: Stand, cluster: SiteName, name: string, want: 
     },
     spec: {
       pvcSelector: { matchLabels: { app: 'app' } },
-      s3Profiles: SITES.map(profileOf),
+      s3Profiles: SIM_CLUSTERS.map(s3ProfileNameOf),
       async: { schedulingInterval: '1m' },
       ...spec,
     },
   };
-  const manifests = [{ ...KINDS.namespace, metadata: { name } }, vrg];
-  const key = { ...KINDS.work, namespace: cluster, name: workName(name) };
+  const manifests = [{ ...SIM_KINDS.namespace, metadata: { name } }, vrg];
+  const key = { ...SIM_KINDS.work, namespace: cluster, name: workName(name) };
   if ((await hub.get(key)) === undefined)
     await hub.create({
-      ...KINDS.work,
+      ...SIM_KINDS.work,
       metadata: { name: key.name, namespace: cluster },
       spec: { workload: { manifests } },
     });

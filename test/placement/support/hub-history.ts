@@ -13,7 +13,7 @@ import { readState } from '../../../local/state.js';
 import { poll } from '../../support/poll.js';
 
 /** One write. */
-export interface Version {
+export interface HubObjectVersion {
   /** Such as `manifestworks`. */
   resource: string;
   namespace: string;
@@ -24,28 +24,28 @@ export interface Version {
 
 export interface HubHistory {
   /** The versions received so far. */
-  versions: Version[];
+  versions: HubObjectVersion[];
   /** Waits until the history has caught up with a resource version. */
   reach(resourceVersion: string | undefined): Promise<void>;
   close(): Promise<void>;
 }
 
-interface Answer {
+interface WatchResponse {
   result?: { events?: { kv: { key: string; value?: string; mod_revision: string } }[] };
 }
 
-const KEPT =
+const WATCHED_KEY =
   /^\/registry\/[^/]+\/(manifestworks|managedclusterviews|placementdecisions|drplacementcontrols)\/([^/]+)\/(.+)$/;
 const decoded = (text: string): string => Buffer.from(text, 'base64').toString();
 
 /** Starts recording the history of the hub in a data directory. */
-export async function followHub(dataDir: string): Promise<HubHistory> {
+export async function recordHubHistory(dataDir: string): Promise<HubHistory> {
   const paths = dataPaths(dataDir);
   const [ca, cert, key] = await Promise.all(
     ['etcd-ca.crt', 'etcd-client.crt', 'etcd-client.key'].map((name) => readFile(join(paths.pki, name))),
   );
   const dispatcher = new Agent({ connect: { ca, cert, key }, bodyTimeout: 0 });
-  const versions: Version[] = [];
+  const versions: HubObjectVersion[] = [];
   let revision: number | undefined;
   async function follow(): Promise<void> {
     const range = {
@@ -61,9 +61,9 @@ export async function followHub(dataDir: string): Promise<HubHistory> {
     });
     body.on('error', () => undefined);
     for await (const line of createInterface({ input: body })) {
-      for (const { kv } of (JSON.parse(line) as Answer).result?.events ?? []) {
+      for (const { kv } of (JSON.parse(line) as WatchResponse).result?.events ?? []) {
         revision = Number(kv.mod_revision);
-        const [, resource, namespace = '', name = ''] = KEPT.exec(decoded(kv.key)) ?? [];
+        const [, resource, namespace = '', name = ''] = WATCHED_KEY.exec(decoded(kv.key)) ?? [];
         if (resource === undefined) continue;
         const object = kv.value === undefined ? undefined : (JSON.parse(decoded(kv.value)) as KubeObject);
         delete object?.metadata.managedFields;

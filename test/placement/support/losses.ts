@@ -3,10 +3,10 @@
  * ignores roles, flags, conditions and anything else that the clusters report, and only compares the written lines with
  * the stored lines after each step.
  */
-import type { SiteName } from './stand.js';
+import type { SimClusterName } from './stand.js';
 
 /** The state of the volumes after a step. */
-export interface Sight {
+export interface StepSnapshot {
   /** The last step before this snapshot. */
   step: string;
   /**
@@ -15,14 +15,14 @@ export interface Sight {
    */
   written: readonly string[];
   /** For each cluster, the lines in all images that the application has ever had. */
-  held: Record<SiteName, readonly string[]>;
+  held: Record<SimClusterName, readonly string[]>;
   /** The lines in the image that the application writes to, or undefined if it is not running. */
   used: readonly string[] | undefined;
   /** The cluster whose copy this step promotes as is, like a failover. Lines that never reached it may be lost. */
-  takes?: SiteName;
+  takes?: SimClusterName;
 }
 
-export interface Loss {
+export interface LostLine {
   line: string;
   step: string;
   /** `gone`: no copy has the line. `left`: a copy has it, but the application continues without it. */
@@ -32,27 +32,28 @@ export interface Loss {
 }
 
 /** Returns every permanently lost line. A line that reappears later does not count. */
-export function lossesOf(sights: readonly Sight[]): Loss[] {
-  const looks = sights.map(({ step, written, held, used, takes }) => ({
+export function findLosses(snapshots: readonly StepSnapshot[]): LostLine[] {
+  const indexed = snapshots.map(({ step, written, held, used, takes }) => ({
     step,
     takes,
     written: new Set(written),
     held: { east: new Set(held.east), west: new Set(held.west) },
     used: used && new Set(used),
   }));
-  return [...(looks.at(-1)?.written ?? [])].flatMap((line): Loss[] => {
-    const fate = looks.map(({ written, held, used }) => {
+  return [...(indexed.at(-1)?.written ?? [])].flatMap((line): LostLine[] => {
+    const states = indexed.map(({ written, held, used }) => {
       if (!written.has(line)) return 'unwritten';
       if (!held.east.has(line) && !held.west.has(line)) return 'gone';
       return used?.has(line) === false ? 'left' : 'safe';
     });
-    const at = fate.findLastIndex((one) => one === 'safe' || one === 'unwritten') + 1;
-    const how = fate[at];
-    const look = looks[at];
-    if (look === undefined || (how !== 'gone' && how !== 'left')) return [];
-    const taken = looks.findLastIndex(({ takes }, index) => takes !== undefined && index <= at);
-    const target = looks[taken]?.takes;
-    const came = target !== undefined && looks.slice(0, taken + 1).some(({ held }) => held[target].has(line));
-    return [{ line, step: look.step, how, isExcused: target !== undefined && !came }];
+    const at = states.findLastIndex((one) => one === 'safe' || one === 'unwritten') + 1;
+    const how = states[at];
+    const snapshot = indexed[at];
+    if (snapshot === undefined || (how !== 'gone' && how !== 'left')) return [];
+    const failoverIndex = indexed.findLastIndex(({ takes }, index) => takes !== undefined && index <= at);
+    const target = indexed[failoverIndex]?.takes;
+    const hasReached =
+      target !== undefined && indexed.slice(0, failoverIndex + 1).some(({ held }) => held[target].has(line));
+    return [{ line, step: snapshot.step, how, isExcused: target !== undefined && !hasReached }];
   });
 }

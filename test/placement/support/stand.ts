@@ -9,38 +9,38 @@ import { Client, Connection } from '@temporalio/client';
 import type { KubeClient } from '../../../kube/client.js';
 import { applyObject, readObjects } from '../../../local/apply.js';
 import { down, up } from '../../../local/index.js';
-import { openOwnCluster } from '../../../local/open-cluster.js';
+import { openEmbeddedCluster } from '../../../local/open-cluster.js';
 import { dataPaths } from '../../../local/paths.js';
-import { DEFAULT_KNOBS, type Knobs } from '../../../local/placement/knobs.js';
+import { DEFAULT_SIM_SETTINGS, type SimSettings } from '../../../local/placement/knobs.js';
 import { samplePolicies } from '../../../local/placement/sample.js';
-import { openSite, type SiteHandle } from '../../../local/placement/site-handle.js';
+import { openSimCluster, type SimClusterHandle } from '../../../local/placement/site-handle.js';
 import { stopProcess } from '../../../local/processes.js';
 import { readState, type ProcessName } from '../../../local/state.js';
 import { compressingConverter } from '../../../runtime/compression.js';
-import { followHub, type HubHistory } from './hub-history.js';
+import { recordHubHistory, type HubHistory } from './hub-history.js';
 import { recordRuns } from './record-runs.js';
 
 export {
-  lost,
-  type SiteHandle as TestSite,
-  type SiteName,
-  type SitePart,
+  findLostLines,
+  type SimClusterHandle as TestSite,
+  type SimClusterName,
+  type SimClusterProcess,
 } from '../../../local/placement/site-handle.js';
 
-export interface Stand {
+export interface PlacementTestEnv {
   dataDir: string;
   /** The timeout for every wait. */
-  patienceMs: number;
+  timeoutMs: number;
   hub: KubeClient;
   temporal: Client;
   temporalAddress: string;
   history: HubHistory;
-  east: SiteHandle;
-  west: SiteHandle;
+  east: SimClusterHandle;
+  west: SimClusterHandle;
   /** Kills processes of the hub. */
   kill(...parts: ProcessName[]): Promise<void>;
   /** Restarts the processes that were killed. @returns their names */
-  heal(): Promise<string[]>;
+  restartKilled(): Promise<string[]>;
   /** Restarts the processes that were killed, and restores the initial simulator settings. */
   reset(): Promise<void>;
   /** While a release is being recorded, saves the histories of a workflow. */
@@ -49,9 +49,9 @@ export interface Stand {
 }
 
 /** One minute of simulated storage time lasts three seconds, and the application writes a line every 200 ms. */
-const KNOBS: Partial<Knobs> = { timeScale: 1 / 20, write: 200 };
+const SIM_SETTINGS: Partial<SimSettings> = { timeScale: 1 / 20, write: 200 };
 const WAITS = ['ANSWER', 'APPLIED', 'GATE', 'SECONDARY', 'FINAL_SYNC', 'RESTORE', 'DELETE'];
-const BRIDGE = {
+const BRIDGE_ENV = {
   DROVER_ORPHAN_INTERVAL: '5s',
   DROVER_ORPHAN_CONFIRM: '3s',
   DROVER_SILENCE: '3s',
@@ -65,17 +65,17 @@ const BRIDGE = {
  * @param options.isDurable whether Temporal keeps its data when it is killed
  * @param options.bridge additional environment variables for the bridge
  */
-export async function startStand(
+export async function startPlacementTestEnv(
   options: {
     isDurable?: boolean;
-    patienceMs?: number;
-    knobs?: Partial<Knobs>;
+    timeoutMs?: number;
+    settings?: Partial<SimSettings>;
     bridge?: Record<string, string>;
   } = {},
-): Promise<Stand> {
+): Promise<PlacementTestEnv> {
   const dataDir = await mkdtemp(join(tmpdir(), 'drover-hub-'));
-  const knobs = { ...KNOBS, ...options.knobs };
-  const program = (name: string, env: Record<string, string>) => ({
+  const settings = { ...SIM_SETTINGS, ...options.settings };
+  const component = (name: string, env: Record<string, string>) => ({
     command: process.execPath,
     args: [`dist/programs/${name}.js`],
     env,
@@ -85,22 +85,22 @@ export async function startStand(
       dataDir,
       ephemeral: options.isDurable !== true,
       crdDir,
-      bridge: program('crd-bridge', { ...BRIDGE, ...options.bridge }),
-      worker: program('worker', { DROVER_PLACEMENT_SERVICE_ACCOUNT: 'drover-system/drover-placement' }),
-      placement: { knobs, leaseMs: 2500 },
+      bridge: component('crd-bridge', { ...BRIDGE_ENV, ...options.bridge }),
+      worker: component('worker', { DROVER_PLACEMENT_SERVICE_ACCOUNT: 'drover-system/drover-placement' }),
+      placement: { knobs: settings, leaseMs: 2500 },
       progress: () => undefined,
     });
   const { endpoints, kubeconfig } = await start('deploy/crds');
-  const hub = await openOwnCluster(kubeconfig);
+  const hub = await openEmbeddedCluster(kubeconfig);
   for (const object of [...(await readObjects('deploy/placement')), ...samplePolicies()])
     await applyObject(hub, object);
-  const [east, west] = [await openSite(dataDir, 'east'), await openSite(dataDir, 'west')];
+  const [east, west] = [await openSimCluster(dataDir, 'east'), await openSimCluster(dataDir, 'west')];
   const connection = Connection.lazy({ address: endpoints.temporal });
   const temporal = new Client({ connection, dataConverter: compressingConverter() });
-  const history = await followHub(dataDir);
+  const history = await recordHubHistory(dataDir);
   return {
     dataDir,
-    patienceMs: options.patienceMs ?? Number(process.env.DROVER_TEST_PATIENCE_MS ?? 150_000),
+    timeoutMs: options.timeoutMs ?? Number(process.env.DROVER_TEST_PATIENCE_MS ?? 150_000),
     hub,
     east,
     west,
@@ -111,10 +111,12 @@ export async function startStand(
       const state = await readState(dataPaths(dataDir).state);
       for (const part of parts) await stopProcess(state?.processes[part], 0);
     },
-    heal: async () => (await start()).started,
+    restartKilled: async () => (await start()).started,
     async reset() {
       await start();
-      await Promise.all([east, west].map((site) => site.knobs({ ...DEFAULT_KNOBS, ...knobs })));
+      await Promise.all(
+        [east, west].map((site) => site.updateSettings({ ...DEFAULT_SIM_SETTINGS, ...settings })),
+      );
     },
     record: (name, workflowId) => recordRuns(temporal, name, workflowId),
     async close() {

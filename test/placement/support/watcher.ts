@@ -1,27 +1,27 @@
-/** Takes a snapshot of all copies of an application's volumes after each step, for {@link lossesOf}. */
-import type { Manual } from './by-hand.js';
-import { lossesOf, type Loss, type Sight } from './losses.js';
-import type { SiteName, Stand } from './stand.js';
+/** Takes a snapshot of all copies of an application's volumes after each step, for {@link findLosses}. */
+import type { ManualApplication } from './by-hand.js';
+import { findLosses, type LostLine, type StepSnapshot } from './losses.js';
+import type { SimClusterName, PlacementTestEnv } from './stand.js';
 
-export interface Watcher {
+export interface VolumeWatcher {
   /**
    * Takes a snapshot, and labels it with the step that just finished.
    *
    * @param about.runsIn the cluster on which the application should run and its volume is bound
    */
-  note(step: string, about?: { runsIn?: SiteName; takes?: SiteName }): Promise<void>;
-  losses(): Loss[];
+  snapshot(step: string, about?: { runsIn?: SimClusterName; takes?: SimClusterName }): Promise<void>;
+  losses(): LostLine[];
   /** Returns the distinct losses as `step: how`. */
-  told(): string[];
+  summarizeLosses(): string[];
 }
 
-export function watch({ east, west }: Stand, manual: Manual): Watcher {
-  const sights: Sight[] = [];
+export function watchVolumes({ east, west }: PlacementTestEnv, manual: ManualApplication): VolumeWatcher {
+  const snapshots: StepSnapshot[] = [];
   const sites = { east, west };
   const prefix = `${manual.name}.`;
   return {
-    async note(step, { runsIn, takes } = {}) {
-      const read = async (what: 'written' | 'lines', site: SiteName): Promise<string[]> => {
+    async snapshot(step, { runsIn, takes } = {}) {
+      const read = async (what: 'written' | 'lines', site: SimClusterName): Promise<string[]> => {
         const images = await sites[site].images();
         const own = images.filter((image) => image.startsWith(prefix));
         return (await Promise.all(own.map((image) => sites[site][what](image)))).flat();
@@ -29,12 +29,14 @@ export function watch({ east, west }: Stand, manual: Manual): Watcher {
       const written = [await read('written', 'east'), await read('written', 'west')].flat();
       const held = { east: await read('lines', 'east'), west: await read('lines', 'west') };
       const used = runsIn && (await sites[runsIn].lines(await manual.image(sites[runsIn])));
-      sights.push({ step, written, held, used, ...(takes !== undefined && { takes }) });
+      snapshots.push({ step, written, held, used, ...(takes !== undefined && { takes }) });
     },
-    losses: () => lossesOf(sights),
-    told: () => [
+    losses: () => findLosses(snapshots),
+    summarizeLosses: () => [
       ...new Set(
-        lossesOf(sights).map(({ step, how, isExcused }) => `${step}: ${how}${isExcused ? ', excused' : ''}`),
+        findLosses(snapshots).map(
+          ({ step, how, isExcused }) => `${step}: ${how}${isExcused ? ', excused' : ''}`,
+        ),
       ),
     ],
   };

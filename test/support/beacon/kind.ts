@@ -5,11 +5,11 @@
 import { z } from 'zod';
 import type { KindDescriptor } from '../../../api/core/kind-descriptor.js';
 import type { Cacheable, Informer } from '../../../kube/informer.js';
-import { entityRow } from '../../../crd-bridge/core/entity-row.js';
-import type { Mark } from '../../../crd-bridge/core/entity-mirror.js';
+import { createEntityController } from '../../../crd-bridge/core/entity-row.js';
+import type { UpdateMark } from '../../../crd-bridge/core/entity-mirror.js';
 import type { EntityKind, RecordedEpoch } from '../../../crd-bridge/core/entity.js';
-import { wakeOn } from '../../../crd-bridge/core/row.js';
-import type { Row } from '../../../crd-bridge/core/row.js';
+import { enqueueOn } from '../../../crd-bridge/core/row.js';
+import type { Controller } from '../../../crd-bridge/core/row.js';
 import type { Services } from '../../../crd-bridge/core/services.js';
 import type { BeaconSpec, BeaconUpdate } from './workflow.js';
 
@@ -60,7 +60,7 @@ export const beaconKind: KindDescriptor = {
 export interface BeaconStatus extends BeaconUpdate {
   epoch?: RecordedEpoch;
   held?: { reason: string; message: string };
-  marks?: Record<string, Mark>;
+  marks?: Record<string, UpdateMark>;
 }
 
 export type Beacon = Cacheable & {
@@ -69,14 +69,14 @@ export type Beacon = Cacheable & {
   status?: BeaconStatus;
 };
 
-export const levelsOf = (services: Pick<Services, 'cache'>): Informer =>
+export const levelInformer = (services: Pick<Services, 'cache'>): Informer =>
   services.cache({ apiVersion: 'v1', kind: 'ConfigMap', labelSelector: `${BEACON_GROUP}/level` });
 
 /** Creates the Beacon controller. */
-export function beaconRow(services: Services): Row {
+export function createBeaconController(services: Services): Controller {
   const { cluster, writer } = services;
   const cache = services.cache<Beacon>({ apiVersion: BEACON_API, kind: 'Beacon' });
-  const levels = levelsOf(services);
+  const levels = levelInformer(services);
   const kind: EntityKind<Beacon> = {
     words: { one: 'beacon', several: 'beacons' },
     workflowType: 'beacon',
@@ -102,7 +102,7 @@ export function beaconRow(services: Services): Row {
       );
     },
   };
-  return entityRow(services, {
+  return createEntityController(services, {
     cache,
     kind,
     projection: {
@@ -114,8 +114,8 @@ export function beaconRow(services: Services): Row {
       }),
       recordable: (key) => key === COLOUR,
     },
-    looks: [
-      wakeOn(levels, ({ object }) =>
+    refreshWatches: [
+      enqueueOn(levels, ({ object }) =>
         cache
           .list()
           .filter(

@@ -34,10 +34,10 @@ const MAX_EVENTS = 60;
 
 export async function beacon(input: EntityInput<BeaconSpec, { turns: number }>): Promise<EntityEnd> {
   const turns = input.carried?.state.turns ?? 0;
-  let shown: BeaconUpdate = {};
+  let status: BeaconUpdate = {};
   const entity = await openEntity<BeaconSpec, { turns: number }, BeaconUpdate>(input, {
     mirror: { debounceMs: 20, intervalMs: 50 },
-    collect: () => shown,
+    collect: () => status,
     maxEvents: MAX_EVENTS,
   });
   let recorded = turns === 0 ? 0 : input.desired.generation;
@@ -45,7 +45,7 @@ export async function beacon(input: EntityInput<BeaconSpec, { turns: number }>):
     const { spec, generation, requestedBy } = entity.desired();
     const { namespace } = entity.identity;
     const level = await readLevel({ namespace, name: spec.watches });
-    shown = {
+    status = {
       phase: 'Shining',
       colour: spec.colour,
       level,
@@ -57,21 +57,21 @@ export async function beacon(input: EntityInput<BeaconSpec, { turns: number }>):
     if (recorded !== generation) {
       await entity.record({
         annotations: { 'test.drover.dev/colour': spec.colour, 'not.allowed/here': 'x' },
-        status: shown,
+        status,
       });
       recorded = generation;
     }
     entity.touch();
     if (entity.retiring() !== undefined) {
-      await entity.record({ status: { ...shown, phase: 'Retired' } });
+      await entity.record({ status: { ...status, phase: 'Retired' } });
       await entity.release();
       return { kind: 'retired' };
     }
     if (level === spec.endsAt) {
-      await entity.record({ status: { ...shown, phase: 'Ended' } });
+      await entity.record({ status: { ...status, phase: 'Ended' } });
       return { kind: 'ended', reason: 'Reached', message: level };
     }
-    if (entity.isLong()) await entity.carryOn({ turns: turns + 1 });
-    await entity.news(60_000);
+    if (entity.isHistoryLong()) await entity.continueAsNew({ turns: turns + 1 });
+    await entity.waitForChange(60_000);
   }
 }

@@ -1,6 +1,6 @@
 /** Hand-written plans, for tests of the steps that follow planning. */
 import type { OperationResult } from '../../../api/terraform/operation-result.js';
-import type { BakedPlan } from './runs.js';
+import type { PrebuiltPlan } from './runs.js';
 
 export const RUNNER = { hostId: 'host-1', bootId: 'b', pid: 1, startTime: '1' };
 export const ENGINE = { name: 'terraform' as const, version: '1.11.4', digest: 'e'.repeat(64) };
@@ -34,7 +34,7 @@ const RESULT: OperationResult = {
 };
 
 /** A plan that creates one resource. */
-export const PLAN_OF_ONE: BakedPlan = {
+export const ONE_RESOURCE_PLAN: PrebuiltPlan = {
   result: RESULT,
   artefacts: new Map([
     ['planFile', Buffer.from('plan')],

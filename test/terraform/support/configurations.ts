@@ -4,7 +4,7 @@
  */
 
 /** A resource that records when its creation starts and finishes, and optionally sleeps in between. */
-export const noting = (
+export const recordingResource = (
   name: string,
   options: { seconds?: number; after?: string; then?: string } = {},
 ): string => {
@@ -26,5 +26,5 @@ resource "terraform_data" "${name}" {
 };
 
 /** Two resources: `first` is created immediately, and `slow` takes `seconds`. */
-export const firstAndSlow = (seconds: number): string =>
-  noting('first') + noting('slow', { seconds, after: 'first' });
+export const fastAndSlowResources = (seconds: number): string =>
+  recordingResource('first') + recordingResource('slow', { seconds, after: 'first' });

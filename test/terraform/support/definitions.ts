@@ -3,18 +3,18 @@ import { TERRAFORM_KINDS } from '../../../api/terraform/kinds.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { crd } from '../../../api/core/crd.js';
+import { buildCrd } from '../../../api/core/crd.js';
 import { poll } from '../../support/stack.js';
 
 /**
  * Creates the CRD of a kind unless it is already installed. @returns a function that removes the CRD if this call
  * created it
  */
-export async function installDefinition(
+export async function installTerraformCrd(
   kube: KubeClient,
   kind: (typeof TERRAFORM_KINDS)[number]['kind'],
 ): Promise<() => Promise<void>> {
-  const definition = crd(TERRAFORM_KINDS.find((row) => row.kind === kind)!) as KubeObject;
+  const definition = buildCrd(TERRAFORM_KINDS.find((row) => row.kind === kind)!) as KubeObject;
   const { kind: named = '', apiVersion = '', metadata } = definition;
   const key = { apiVersion, kind: named, name: metadata.name };
   try {

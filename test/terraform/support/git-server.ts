@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { issueCertificate, makeAuthority, validFor } from '../../../runtime/x509.js';
+import { issueCertificate, createCertificateAuthority, validFor } from '../../../runtime/x509.js';
 
 /** A host name that does not resolve anywhere. */
 export const GIT_HOST = 'git.example.test';
@@ -22,8 +22,8 @@ export interface GitServer {
   /** Runs git in the repository. */
   git: (...args: string[]) => Promise<string>;
   /** Handles a request in place of the repository if it returns true. */
-  instead: ((request: IncomingMessage, response: ServerResponse) => boolean) | undefined;
-  asked: { url: string; authorization: string | undefined }[];
+  intercept: ((request: IncomingMessage, response: ServerResponse) => boolean) | undefined;
+  requests: { url: string; authorization: string | undefined }[];
   close: () => Promise<void>;
 }
 
@@ -47,23 +47,23 @@ export async function startGitServer(folder: string): Promise<GitServer> {
   await git('init', '--quiet', '--initial-branch=main');
   const backend = join(await git('--exec-path'), 'git-http-backend');
   const validity = validFor(new Date(), DAY_MS);
-  const authority = await makeAuthority('git test CA', validity);
-  const { cert, key } = await issueCertificate(authority, {
+  const ca = await createCertificateAuthority('git test CA', validity);
+  const { cert, key } = await issueCertificate(ca, {
     commonName: 'git',
     hosts: [GIT_HOST, 'localhost'],
     usage: ['server'],
     validity,
   });
   const caFile = join(folder, 'ca.pem');
-  await writeFile(caFile, authority.cert);
+  await writeFile(caFile, ca.cert);
 
   const server: GitServer = {
     url: '',
     port: 0,
     caFile,
     git,
-    instead: undefined,
-    asked: [],
+    intercept: undefined,
+    requests: [],
     async commit(files, names = []) {
       for (const [path, text] of Object.entries(files)) {
         await mkdir(dirname(join(tree, path)), { recursive: true });
@@ -81,8 +81,8 @@ export async function startGitServer(folder: string): Promise<GitServer> {
       }),
   };
   const http: Server = createServer({ cert, key }, (request, response) => {
-    server.asked.push({ url: request.url ?? '', authorization: request.headers.authorization });
-    if (server.instead?.(request, response) === true) return;
+    server.requests.push({ url: request.url ?? '', authorization: request.headers.authorization });
+    if (server.intercept?.(request, response) === true) return;
     serve(request, response, {
       backend,
       env: { ...env, GIT_PROJECT_ROOT: folder, GIT_HTTP_EXPORT_ALL: '1' },

@@ -7,33 +7,33 @@ import { pack } from 'tar-stream';
 import { pollFor } from '../../support/poll.js';
 import { createHostActivities } from '../../../activities/terraform/activities.js';
 import { createServerActivities } from '../../../activities/terraform/server-activities.js';
-import { openHost, type Host, type HostSettings } from '../../../activities/terraform/host.js';
+import { openHost, type EngineHost, type HostSettings } from '../../../activities/terraform/host.js';
 import { openIacServer, type IacServer } from '../../../activities/terraform/iac-server.js';
 import { createLog } from '../../../runtime/log.js';
-import { mintToken } from '../../../components/terraform/shared/server-tokens.js';
+import { mintServerToken } from '../../../components/terraform/shared/server-tokens.js';
 import { processStart } from '../../../runtime/process-identity.js';
-import { processesOfSession } from '../../../components/terraform/runner/process-session.js';
-import type { OperationNews, StartAnswer } from '../../../workflows/terraform/contract-activities.js';
+import { listSessionProcesses } from '../../../components/terraform/runner/process-session.js';
+import type { OperationUpdate, StartAnswer } from '../../../workflows/terraform/contract-activities.js';
 import { folderPaths } from '../../../components/terraform/runner/folder.js';
-import { startOwnServer, type OwnServer } from './own-server.js';
-import { kill } from './rig.js';
-import { makeRun, type RunInputs } from './runs.js';
+import { startTestStateServer, type TestStateServer } from './own-server.js';
+import { signalIfAlive } from './rig.js';
+import { seedRun, type RunInputs } from './runs.js';
 
 /** A worker. All of its state is in its directory and on the server. */
 export interface TestWorker {
-  host: Host;
+  host: EngineHost;
   start: (run: string, operation: string) => Promise<StartAnswer>;
   /** Watches until the operation changes. */
-  watch: (run: string, operation: string, revision?: number) => Promise<OperationNews>;
+  watch: (run: string, operation: string, revision?: number) => Promise<OperationUpdate>;
   /** Watches until the operation ends. */
-  untilOver: (run: string, operation: string) => Promise<OperationNews>;
-  record: (run: string, operation: string) => Promise<OperationNews>;
+  waitForEnd: (run: string, operation: string) => Promise<OperationUpdate>;
+  record: (run: string, operation: string) => Promise<OperationUpdate>;
 }
 
 /** A state server and the hosts that use it. */
-export interface HostBench {
+export interface HostTestEnv {
   root: string;
-  server: OwnServer;
+  server: TestStateServer;
   iac: IacServer;
   main: ReturnType<typeof createServerActivities>;
   /** Starts a new worker. Workers with the same name share a host. */
@@ -49,10 +49,10 @@ const LOG = createLog({ component: 'worker', level: 'fatal' });
 const TIMES = { sync: 100, mirror: 20, endSession: 1000 };
 
 /** Calls an activity as a worker does. */
-export const call = <P, R>(activity: (task: P) => Promise<R>, task: P): Promise<R> =>
+export const callActivity = <P, R>(activity: (task: P) => Promise<R>, task: P): Promise<R> =>
   new MockActivityEnvironment().run(activity, task);
 
-export async function archiveOf(files: Record<string, string>): Promise<Buffer> {
+export async function buildTarArchive(files: Record<string, string>): Promise<Buffer> {
   const archive = pack();
   for (const [name, text] of Object.entries(files)) archive.entry({ name }, text);
   archive.finalize();
@@ -61,10 +61,10 @@ export async function archiveOf(files: Record<string, string>): Promise<Buffer> 
   return Buffer.concat(chunks);
 }
 
-export async function openHostBench(): Promise<HostBench> {
+export async function openHostTestEnv(): Promise<HostTestEnv> {
   const root = await mkdtemp(join(tmpdir(), 'drover-hosts-'));
-  const server = await startOwnServer({ folder: join(root, 'server') });
-  const text = await mintToken(server.ring, { purpose: 'worker', id: '' });
+  const server = await startTestStateServer({ folder: join(root, 'server') });
+  const text = await mintServerToken(server.keyring, { purpose: 'worker', id: '' });
   const iac = await openIacServer({ url: server.url }, { kind: 'text', text });
   const runners = new Set<number>();
   const folderOf = (name: string, operation: string): string => join(root, name, 'ops', operation);
@@ -97,26 +97,26 @@ export async function openHostBench(): Promise<HostBench> {
       const { tfStartOperation, tfWatchOperation } = createHostActivities({ server: iac, log: LOG }, host);
       const place = { mode: 'local' } as const;
       const watch: TestWorker['watch'] = (run, operation, revision = 0) =>
-        call(tfWatchOperation, { run, operation, revision, place, waitMs: 30_000 });
+        callActivity(tfWatchOperation, { run, operation, revision, place, waitMs: 30_000 });
       return {
         host,
         watch,
-        start: (run, operation) => call(tfStartOperation, { run, operation, place }),
-        async untilOver(run, operation) {
-          let news = await watch(run, operation);
+        start: (run, operation) => callActivity(tfStartOperation, { run, operation, place }),
+        async waitForEnd(run, operation) {
+          let update = await watch(run, operation);
           await pollFor('the end', async () => {
-            if (news.end === undefined) news = await watch(run, operation, news.revision);
-            return news.end !== undefined;
+            if (update.end === undefined) update = await watch(run, operation, update.revision);
+            return update.end !== undefined;
           });
-          return news;
+          return update;
         },
         record: (run, operation) =>
-          call(main.tfWatchRecord, { run, operation, revision: -1, place, waitMs: 0 }),
+          callActivity(main.tfWatchRecord, { run, operation, revision: -1, place, waitMs: 0 }),
       };
     },
     run: async (workspace, files, pin = {}) =>
-      makeRun(server, workspace, {
-        archive: await archiveOf({ 'main.tf': files }),
+      seedRun(server, workspace, {
+        archive: await buildTarArchive({ 'main.tf': files }),
         variables: Buffer.from(
           JSON.stringify([
             {
@@ -132,7 +132,7 @@ export async function openHostBench(): Promise<HostBench> {
       }),
     async close() {
       for (const pid of runners) {
-        for (const each of [pid, ...(await processesOfSession(pid))]) kill(each, 'SIGKILL');
+        for (const each of [pid, ...(await listSessionProcesses(pid))]) signalIfAlive(each, 'SIGKILL');
         await pollFor('the end of a runner', async () => (await processStart(pid)) === undefined);
       }
       iac.close();

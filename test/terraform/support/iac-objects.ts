@@ -49,7 +49,7 @@ export function iacObjects(kube: KubeClient, namespace: string): IacObjects {
 }
 
 /** Returns the API server's error message for a request. @throws Error if the request succeeded */
-export async function refusalOf(request: Promise<unknown>): Promise<string> {
+export async function getRejectionMessage(request: Promise<unknown>): Promise<string> {
   try {
     await request;
   } catch (error) {

@@ -11,8 +11,8 @@ import { SERVER_AUDIENCE } from '../../../api/terraform/run-pin.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { endSession } from '../../../components/terraform/runner/process-session.js';
-import { runnerProgram } from '../../../components/terraform/runner/start.js';
-import { kill } from './rig.js';
+import { runnerScriptPath } from '../../../components/terraform/runner/start.js';
+import { signalIfAlive } from './rig.js';
 
 interface Pod extends KubeObject {
   spec: {
@@ -23,9 +23,9 @@ interface Pod extends KubeObject {
 }
 
 /** Runs the pods of one namespace. */
-export interface JobPlayer {
+export interface JobKubelet {
   /** Waits for the Job's pod and runs it. @returns the pod's name */
-  play: (job: string) => Promise<string>;
+  runPod: (job: string) => Promise<string>;
   /** Kills all processes of the Job's pod, as a container crash does. */
   crash: (job: string) => void;
   /** Fails the Job's pod before anything runs in it, as an unavailable image does. */
@@ -35,7 +35,7 @@ export interface JobPlayer {
   close: () => Promise<void>;
 }
 
-export async function startJobPlayer(kube: KubeClient, namespace: string): Promise<JobPlayer> {
+export async function startJobKubelet(kube: KubeClient, namespace: string): Promise<JobKubelet> {
   const root = await mkdtemp(join(tmpdir(), 'drover-pods-'));
   // Otherwise the scheduler would assign the pods to nodes that another fake kubelet serves.
   const cordon = async (unschedulable: boolean): Promise<void> => {
@@ -52,14 +52,14 @@ export async function startJobPlayer(kube: KubeClient, namespace: string): Promi
   await kube.create({ apiVersion: 'v1', kind: 'Node', metadata: { name: node } });
   const running = new Map<string, ChildProcess>();
 
-  const podsOf = async (job: string): Promise<Pod[]> =>
+  const listPods = async (job: string): Promise<Pod[]> =>
     (
       await kube.list<Pod>(
         { apiVersion: 'v1', kind: 'Pod' },
         { namespace, labelSelector: `batch.kubernetes.io/job-name=${job}` },
       )
     ).items;
-  const tell = (pod: KubeObject, status: object): Promise<unknown> =>
+  const patchPodStatus = (pod: KubeObject, status: object): Promise<unknown> =>
     kube.raw({
       method: 'PATCH',
       path: `/api/v1/namespaces/${namespace}/pods/${pod.metadata.name}/status`,
@@ -92,25 +92,25 @@ export async function startJobPlayer(kube: KubeClient, namespace: string): Promi
     const env = Object.fromEntries(
       container!.env.map(({ name, value }) => [name, value.replace('/var/run/secrets/drover', tokens)]),
     );
-    const child = spawn(process.execPath, [runnerProgram(), folder], {
+    const child = spawn(process.execPath, [runnerScriptPath(), folder], {
       env: { PATH: process.env.PATH, ...env },
       detached: true,
       stdio: 'ignore',
     });
     running.set(job, child);
-    await tell(pod, { phase: 'Running', startTime: new Date().toISOString() });
+    await patchPodStatus(pod, { phase: 'Running', startTime: new Date().toISOString() });
     child.once('exit', (code) => {
       // No process outlives a container's first process.
       void endSession(child.pid!, 0)
-        .then(() => tell(pod, { phase: code === 0 ? 'Succeeded' : 'Failed' }))
+        .then(() => patchPodStatus(pod, { phase: code === 0 ? 'Succeeded' : 'Failed' }))
         .catch(() => undefined);
     });
   }
 
   return {
     token,
-    async play(job) {
-      const pod = await pollFor(`a pod of ${job}`, async () => (await podsOf(job))[0]);
+    async runPod(job) {
+      const pod = await pollFor(`a pod of ${job}`, async () => (await listPods(job))[0]);
       await kube.raw({
         method: 'POST',
         path: `/api/v1/namespaces/${namespace}/pods/${pod.metadata.name}/binding`,
@@ -126,15 +126,17 @@ export async function startJobPlayer(kube: KubeClient, namespace: string): Promi
     },
     crash(job) {
       const pid = running.get(job)?.pid;
-      if (pid !== undefined) kill(pid, 'SIGKILL');
+      if (pid !== undefined) signalIfAlive(pid, 'SIGKILL');
     },
     async fail(job) {
-      await tell(await pollFor(`a pod of ${job}`, async () => (await podsOf(job))[0]), { phase: 'Failed' });
+      await patchPodStatus(await pollFor(`a pod of ${job}`, async () => (await listPods(job))[0]), {
+        phase: 'Failed',
+      });
     },
     async close() {
       for (const { pid, exitCode } of running.values()) {
         if (pid === undefined || exitCode !== null) continue;
-        kill(pid, 'SIGKILL');
+        signalIfAlive(pid, 'SIGKILL');
         await endSession(pid, 0);
       }
       // No kubelet confirms the pods' deletion, so the namespace would otherwise never finish terminating.

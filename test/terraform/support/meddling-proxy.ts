@@ -7,51 +7,51 @@ import type { SyncRequest } from '../../../api/terraform/operation.js';
  * Returns the fault to inject (hang, cut the connection, or respond with an HTTP status), or `undefined` to pass the
  * request through.
  */
-export type Meddler = (request: {
+export type RunnerFaultHook = (request: {
   what: string;
   operation: string;
 }) => Promise<'hang' | 'cut' | number | undefined>;
 
 /** The recorded requests of one operation. */
-export interface Seen {
+export interface RecordedTraffic {
   syncs: (SyncRequest & { at: number })[];
   /** The state snapshots that the server accepted, in order of arrival. */
   states: { at: number; bytes: Buffer; serial: number }[];
 }
 
-export interface MeddlingProxy {
+export interface RunnerFaultProxy {
   url: string;
-  seen: (operation: string) => Seen;
+  seen: (operation: string) => RecordedTraffic;
   /**
    * `beforeRequest` is called before a request is forwarded. `afterRequest` is called after the server handles it,
    * before the response is sent.
    */
-  meddle: Meddler;
-  meddleAfter: Meddler;
+  beforeRequest: RunnerFaultHook;
+  afterRequest: RunnerFaultHook;
   /** Requests in order of arrival, such as `POST begin`. */
-  asked: string[];
+  requests: string[];
   close: () => Promise<void>;
 }
 
-interface Heard {
+interface UpstreamResponse {
   status: number;
   headers: IncomingMessage['headers'];
   body: Buffer;
 }
 
 /** Starts a proxy in front of a server. */
-export async function startMeddlingProxy(target: string): Promise<MeddlingProxy> {
-  const seen = new Map<string, Seen>();
-  const proxy: MeddlingProxy = {
+export async function startRunnerFaultProxy(target: string): Promise<RunnerFaultProxy> {
+  const seen = new Map<string, RecordedTraffic>();
+  const proxy: RunnerFaultProxy = {
     url: '',
     seen: (operation) => {
       const found = seen.get(operation) ?? { syncs: [], states: [] };
       seen.set(operation, found);
       return found;
     },
-    meddle: () => Promise.resolve(undefined),
-    meddleAfter: () => Promise.resolve(undefined),
-    asked: [],
+    beforeRequest: () => Promise.resolve(undefined),
+    afterRequest: () => Promise.resolve(undefined),
+    requests: [],
     close: () => new Promise((resolve) => (http.close(() => resolve()), http.closeAllConnections())),
   };
   const http = createServer((request, response) => void serve(proxy, target, request, response));
@@ -61,35 +61,35 @@ export async function startMeddlingProxy(target: string): Promise<MeddlingProxy>
 }
 
 async function serve(
-  proxy: MeddlingProxy,
+  proxy: RunnerFaultProxy,
   target: string,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
   const [, , , operation = '', ...rest] = (request.url ?? '').split('/');
   const what = `${request.method} ${rest.join('/')}`;
-  const body = await bodyOf(request).catch(() => undefined);
+  const body = await readBody(request).catch(() => undefined);
   if (body === undefined) return;
-  proxy.asked.push(what);
-  const meddled = await proxy.meddle({ what, operation });
-  if (meddled === 'hang') return;
-  if (meddled === 'cut') return void request.socket.destroy();
-  if (typeof meddled === 'number') {
+  proxy.requests.push(what);
+  const fault = await proxy.beforeRequest({ what, operation });
+  if (fault === 'hang') return;
+  if (fault === 'cut') return void request.socket.destroy();
+  if (typeof fault === 'number') {
     response
-      .writeHead(meddled)
+      .writeHead(fault)
       .end(JSON.stringify({ error: { reason: 'Unavailable', message: 'injected by the test' } }));
     return;
   }
-  const heard = await forward(target, request, body).catch(() => undefined);
-  if (heard === undefined) return void request.socket.destroy();
-  if (heard.status < 300) note(proxy.seen(operation), what, body);
-  const after = await proxy.meddleAfter({ what, operation });
+  const upstream = await forward(target, request, body).catch(() => undefined);
+  if (upstream === undefined) return void request.socket.destroy();
+  if (upstream.status < 300) recordRequest(proxy.seen(operation), what, body);
+  const after = await proxy.afterRequest({ what, operation });
   if (after === 'hang') return;
   if (after === 'cut') return void request.socket.destroy();
-  response.writeHead(heard.status, heard.headers).end(heard.body);
+  response.writeHead(upstream.status, upstream.headers).end(upstream.body);
 }
 
-function note({ syncs, states }: Seen, what: string, body: Buffer): void {
+function recordRequest({ syncs, states }: RecordedTraffic, what: string, body: Buffer): void {
   if (what === 'POST sync')
     syncs.push({ ...(JSON.parse(body.toString('utf8')) as SyncRequest), at: Date.now() });
   if (what === 'PUT state') {
@@ -102,7 +102,7 @@ function forward(
   target: string,
   { method, url = '/', headers }: IncomingMessage,
   body: Buffer,
-): Promise<Heard> {
+): Promise<UpstreamResponse> {
   return new Promise((resolve, reject) => {
     const { 'transfer-encoding': _, connection: __, ...passed } = headers;
     const request = httpRequest(new URL(url, target), {
@@ -112,7 +112,7 @@ function forward(
     request.once('error', reject);
     request.once('response', (answer) => {
       const { 'transfer-encoding': ___, connection: ____, ...kept } = answer.headers;
-      bodyOf(answer).then(
+      readBody(answer).then(
         (bytes) => resolve({ status: answer.statusCode ?? 500, headers: kept, body: bytes }),
         reject,
       );
@@ -121,7 +121,7 @@ function forward(
   });
 }
 
-async function bodyOf(request: IncomingMessage): Promise<Buffer> {
+async function readBody(request: IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = [];
   for await (const chunk of request as AsyncIterable<Buffer>) chunks.push(chunk);
   return Buffer.concat(chunks);

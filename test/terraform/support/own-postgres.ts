@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import pg from 'pg';
 import { freePort } from '../../../runtime/free-port.js';
 
-export interface OwnPostgres {
+export interface TestPostgres {
   /** Creates an empty database. @returns its URL */
   database: () => Promise<string>;
   /** Kills the server to simulate a crash. */
@@ -18,7 +18,7 @@ export interface OwnPostgres {
 }
 
 /** Common installation directories, searched after the PATH. */
-const INSTALLED = [
+const INSTALL_DIRS = [
   '/usr/lib/postgresql',
   '/usr/pgsql-15',
   '/usr/local/pgsql',
@@ -29,16 +29,16 @@ const START_MS = 30_000;
 /** PostgreSQL refuses to run as root, so root runs it as the `nobody` user. */
 const NOBODY = 65_534;
 
-const isThere = (path: string): Promise<boolean> =>
+const pathExists = (path: string): Promise<boolean> =>
   access(path).then(
     () => true,
     () => false,
   );
 
 /** Returns the directory of the PostgreSQL binaries, or undefined if it is not installed. */
-export async function findPostgresPrograms(): Promise<string | undefined> {
+export async function findPostgresBinDir(): Promise<string | undefined> {
   const folders = (process.env.PATH ?? '').split(delimiter);
-  for (const root of INSTALLED) {
+  for (const root of INSTALL_DIRS) {
     folders.push(join(root, 'bin'));
     const versions = await readdir(root).catch(() => []);
     folders.push(
@@ -49,30 +49,31 @@ export async function findPostgresPrograms(): Promise<string | undefined> {
     );
   }
   for (const folder of folders) {
-    if ((await isThere(join(folder, 'initdb'))) && (await isThere(join(folder, 'postgres')))) return folder;
+    if ((await pathExists(join(folder, 'initdb'))) && (await pathExists(join(folder, 'postgres'))))
+      return folder;
   }
   return undefined;
 }
 
-export async function startPostgres(): Promise<OwnPostgres> {
-  const bin = await findPostgresPrograms();
+export async function startPostgres(): Promise<TestPostgres> {
+  const bin = await findPostgresBinDir();
   if (bin === undefined)
     throw new Error(
       'no initdb and postgres on the PATH or where they are usually installed: install PostgreSQL 15 to run these tests',
     );
   const isRoot = process.getuid?.() === 0;
-  const who = isRoot ? { uid: NOBODY, gid: NOBODY } : {};
+  const credentials = isRoot ? { uid: NOBODY, gid: NOBODY } : {};
   // Not in the test run's directory, which other users cannot access.
   const root = await mkdtemp(join('/tmp', 'drover-postgres-'));
   if (isRoot) await chown(root, NOBODY, NOBODY);
   const data = join(root, 'data');
   const options = ['-D', data, '-U', 'drover', '-A', 'trust', '-E', 'UTF8', '--no-locale', '--no-sync'];
-  await promisify(execFile)(join(bin, 'initdb'), options, { ...who, cwd: root });
+  await promisify(execFile)(join(bin, 'initdb'), options, { ...credentials, cwd: root });
   const port = await freePort();
   let child: ChildProcess | undefined;
 
   const addressOf = (database: string): string => `postgres://drover@127.0.0.1:${port}/${database}`;
-  async function ask(text: string): Promise<void> {
+  async function runQuery(text: string): Promise<void> {
     const client = new pg.Client({ connectionString: addressOf('postgres') });
     client.on('error', () => undefined);
     await client.connect();
@@ -83,18 +84,18 @@ export async function startPostgres(): Promise<OwnPostgres> {
     }
   }
 
-  const server: OwnPostgres = {
+  const server: TestPostgres = {
     async database() {
       const name = `d${randomBytes(6).toString('hex')}`;
-      await ask(`CREATE DATABASE ${name}`);
+      await runQuery(`CREATE DATABASE ${name}`);
       return addressOf(name);
     },
     async start() {
       const flags = ['-D', data, '-h', '127.0.0.1', '-p', String(port), '-k', '', '-c', 'fsync=off'];
-      child = spawn(join(bin, 'postgres'), flags, { ...who, cwd: root, stdio: 'ignore' });
+      child = spawn(join(bin, 'postgres'), flags, { ...credentials, cwd: root, stdio: 'ignore' });
       const deadline = Date.now() + START_MS;
       for (;;) {
-        const error = await ask('SELECT 1').then(
+        const error = await runQuery('SELECT 1').then(
           () => undefined,
           (failure: Error) => failure,
         );

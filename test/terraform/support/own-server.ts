@@ -8,21 +8,21 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { Registry } from 'prom-client';
 import { DIGEST_HEADER } from '../../../api/terraform/operation.js';
-import { keyFolder } from '../../../runtime/encryption/key-folder.js';
-import { openKeyRing, type KeyRing } from '../../../runtime/encryption/key-ring.js';
+import { createDirectoryKeySource } from '../../../runtime/encryption/key-folder.js';
+import { openKeyring, type Keyring } from '../../../runtime/encryption/key-ring.js';
 import { createLog } from '../../../runtime/log.js';
-import { mintToken, type TokenBearer } from '../../../components/terraform/shared/server-tokens.js';
-import type { ReviewPerson } from '../../../components/terraform/server/auth/callers.js';
+import { mintServerToken, type TokenBearer } from '../../../components/terraform/shared/server-tokens.js';
+import type { ReviewUser } from '../../../components/terraform/server/auth/callers.js';
 import type { ReviewPod } from '../../../components/terraform/server/auth/pods.js';
 import type { ServerContext } from '../../../components/terraform/server/context.js';
 import { createServerMetrics } from '../../../components/terraform/server/metrics.js';
-import { LOGS } from '../../../components/terraform/server/open-store.js';
+import { STORE_LOG_OPTIONS } from '../../../components/terraform/server/open-store.js';
 import { createDroverServer, createPublicServer } from '../../../components/terraform/server/server.js';
-import type { Backend } from '../../../components/terraform/store/backend.js';
+import type { StoreBackend } from '../../../components/terraform/store/backend.js';
 import { openFileBackend } from '../../../components/terraform/store/files/file-backend.js';
 import { openStateStore, type StateStore } from '../../../components/terraform/store/state-store.js';
 
-export interface Asked {
+export interface StateServerResponse {
   status: number;
   headers: Headers;
   bytes: Buffer;
@@ -31,25 +31,25 @@ export interface Asked {
 }
 
 /** Sends a request with a particular token. */
-export type Ask = (
+export type SendServerRequest = (
   method: string,
   path: string,
   body?: unknown,
   headers?: Record<string, string>,
-) => Promise<Asked>;
+) => Promise<StateServerResponse>;
 
-export interface OwnServer {
+export interface TestStateServer {
   url: string;
   /** URL of the listener for run task callbacks. */
   publicUrl: string;
   store: StateStore;
-  ring: KeyRing;
+  keyring: Keyring;
   /** Returns a client with a token that the server's keyring signs for `bearer`. */
-  as: (bearer: TokenBearer) => Ask;
+  as: (bearer: TokenBearer) => SendServerRequest;
   /** Returns a client that sends the given token. */
-  withToken: (token: string) => Ask;
-  bridge: Ask;
-  worker: Ask;
+  withToken: (token: string) => SendServerRequest;
+  bridge: SendServerRequest;
+  worker: SendServerRequest;
   close: () => Promise<void>;
 }
 
@@ -57,7 +57,7 @@ export const digestOf = (bytes: Uint8Array | string): string =>
   createHash('sha256').update(bytes).digest('hex');
 
 /** Creates a keyring directory with one key. */
-export async function makeKeys(folder: string): Promise<string> {
+export async function writeTestKeyring(folder: string): Promise<string> {
   const keys = join(folder, 'keys');
   await mkdir(keys, { recursive: true });
   await writeFile(join(keys, 'k1'), randomBytes(32).toString('base64'), { flag: 'wx' }).catch(
@@ -66,19 +66,19 @@ export async function makeKeys(folder: string): Promise<string> {
   return keys;
 }
 
-export const ringIn = (keys: string): Promise<KeyRing> =>
-  openKeyRing({ source: keyFolder(keys), onFault: () => undefined });
+export const openTestKeyring = (keys: string): Promise<Keyring> =>
+  openKeyring({ source: createDirectoryKeySource(keys), onFault: () => undefined });
 
 /** Starts a server on a free loopback port. */
-export async function startOwnServer(options: {
+export async function startTestStateServer(options: {
   folder: string;
-  reviewPerson?: ReviewPerson;
+  reviewPerson?: ReviewUser;
   reviewPod?: ReviewPod;
-  openBackend?: () => Promise<Backend>;
+  openBackend?: () => Promise<StoreBackend>;
   now?: () => Date;
   /** If false, the server behaves as if `--public-url` were not set. */
   isPublic?: boolean;
-}): Promise<OwnServer> {
+}): Promise<TestStateServer> {
   const {
     folder,
     reviewPod = () => Promise.resolve(undefined),
@@ -92,29 +92,31 @@ export async function startOwnServer(options: {
     now = () => new Date(),
     isPublic = true,
   } = options;
-  const ring = await ringIn(await makeKeys(folder));
-  const store = await openStateStore({ backend: await openBackend(), ring, ...LOGS, now });
+  const keyring = await openTestKeyring(await writeTestKeyring(folder));
+  const store = await openStateStore({ backend: await openBackend(), keyring, ...STORE_LOG_OPTIONS, now });
   const log = createLog({ component: 'server', level: 'fatal' });
   const metrics = createServerMetrics(new Registry());
-  const context: ServerContext = { store, ring, reviewPerson, reviewPod, log, now };
+  const context: ServerContext = { store, keyring, reviewUser: reviewPerson, reviewPod, log, now };
   const open = createPublicServer(context, { metrics });
   const publicUrl = await listen(open);
   if (isPublic) context.publicUrl = publicUrl;
   const http = createDroverServer(context, { metrics });
   const url = await listen(http);
-  const withToken = (token: string): Ask => askWith(url, () => Promise.resolve(token));
-  const as = (bearer: TokenBearer): Ask => askWith(url, () => mintToken(ring, bearer));
+  const withToken = (token: string): SendServerRequest =>
+    createRequestSender(url, () => Promise.resolve(token));
+  const as = (bearer: TokenBearer): SendServerRequest =>
+    createRequestSender(url, () => mintServerToken(keyring, bearer));
   return {
     url,
     publicUrl,
     store,
-    ring,
+    keyring,
     as,
     withToken,
     bridge: as({ purpose: 'bridge', id: '' }),
     worker: as({ purpose: 'worker', id: '' }),
     async close() {
-      await Promise.all([http, open].map(end));
+      await Promise.all([http, open].map(closeServer));
       await store.close();
     },
   };
@@ -125,14 +127,14 @@ async function listen(server: Server): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-const end = (server: Server): Promise<void> =>
+const closeServer = (server: Server): Promise<void> =>
   new Promise((resolve) => {
     server.close(() => resolve());
     server.closeAllConnections();
   });
 
 /** Creates a client for the server at `url`. Binary bodies are sent with their digest. */
-export function askWith(url: string, token: () => Promise<string>): Ask {
+export function createRequestSender(url: string, token: () => Promise<string>): SendServerRequest {
   return async (method, path, body, headers = {}) => {
     const isBytes = body instanceof Uint8Array;
     const response = await fetch(new URL(path, url), {
@@ -156,8 +158,8 @@ export function askWith(url: string, token: () => Promise<string>): Ask {
 }
 
 /** Returns the body of a successful response. @throws Error with the status and body otherwise */
-export async function good(asked: Promise<Asked>): Promise<Record<string, unknown>> {
-  const { status, body } = await asked;
+export async function expectOk(pending: Promise<StateServerResponse>): Promise<Record<string, unknown>> {
+  const { status, body } = await pending;
   if (status >= 300) throw new Error(`the server returned HTTP ${status}: ${JSON.stringify(body)}`);
   return body;
 }

@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { pack } from 'tar-stream';
 import { pollFor } from '../../support/poll.js';
 import {
-  judgeApply,
-  judgePlan,
+  evaluateApplyResult,
+  evaluatePlanResult,
   type ApplyVerdict,
   type PlanVerdict,
 } from '../../../api/terraform/verdict.js';
@@ -26,26 +26,39 @@ import type { RunnerOrder, RunnerTimes } from '../../../api/terraform/runner-ord
 import { createLog } from '../../../runtime/log.js';
 import { findEngines } from '../../../components/terraform/shared/engines.js';
 import { processStart } from '../../../runtime/process-identity.js';
-import { processesOfSession } from '../../../components/terraform/runner/process-session.js';
+import { listSessionProcesses } from '../../../components/terraform/runner/process-session.js';
 import { folderPaths, type FolderPaths } from '../../../components/terraform/runner/folder.js';
 import { exists } from '../../../components/terraform/shared/durable-files.js';
-import { salvage, type SalvageEnd } from '../../../components/terraform/runner/salvage.js';
+import { salvage, type SalvageResult } from '../../../components/terraform/runner/salvage.js';
 import { createServerClient } from '../../../components/terraform/runner/server-client.js';
-import { startRunner, writeOrder } from '../../../components/terraform/runner/start.js';
-import { keepState } from '../../../components/terraform/server/state-reading.js';
-import { startMeddlingProxy, type Meddler, type MeddlingProxy, type Seen } from './meddling-proxy.js';
-import { digestOf, good, startOwnServer, type OwnServer } from './own-server.js';
-import { HOST, bringPlan, makeRun, prepareApply, preparePlan, takePlan, type BakedPlan } from './runs.js';
+import { startRunner, writeRunnerOrder } from '../../../components/terraform/runner/start.js';
+import { storeCompleteState } from '../../../components/terraform/server/state-reading.js';
+import {
+  startRunnerFaultProxy,
+  type RunnerFaultHook,
+  type RunnerFaultProxy,
+  type RecordedTraffic,
+} from './meddling-proxy.js';
+import { digestOf, expectOk, startTestStateServer, type TestStateServer } from './own-server.js';
+import {
+  HOST,
+  uploadPlan,
+  seedRun,
+  prepareApply,
+  preparePlan,
+  downloadPlan,
+  type PrebuiltPlan,
+} from './runs.js';
 
 /** An operation, with methods to drive and inspect it. */
-export interface Piece {
+export interface TestOperation {
   id: string;
   order: RunnerOrder;
   paths: FolderPaths;
   run: string;
   record: () => Promise<OperationRecord>;
   /** The operation's requests, as recorded by the proxy. */
-  seen: () => Seen;
+  seen: () => RecordedTraffic;
   /** Sends a control request as the bridge. */
   control: (order: ControlRequest) => Promise<void>;
   /** Creates the operation's directory, as a worker does before it starts a runner. */
@@ -55,7 +68,7 @@ export interface Piece {
   /** Waits until the server has the result. */
   result: () => Promise<OperationResult>;
   /** Finishes the operation after its runner has died. */
-  salvage: () => Promise<SalvageEnd>;
+  salvage: () => Promise<SalvageResult>;
   /** Waits for the engine's main step to start, and returns its PID. */
   engine: () => Promise<number>;
   /** Returns the engine's PID, or undefined if it has not started. */
@@ -64,29 +77,29 @@ export interface Piece {
 }
 
 /** A workspace with its server. */
-export interface Rig {
+export interface RunnerTestEnv {
   /** The proxy through which runners reach the server. */
-  proxy: MeddlingProxy;
-  server: OwnServer;
+  proxy: RunnerFaultProxy;
+  server: TestStateServer;
   workspace: string;
   /** Directory for files that configurations write. */
   scratch: string;
-  plan: (options?: PieceOptions) => Promise<Piece>;
+  plan: (options?: TestOperationOptions) => Promise<TestOperation>;
   /** Prepares the apply of a successful plan. */
-  apply: (plan: Piece, options?: PieceOptions) => Promise<Piece>;
+  apply: (plan: TestOperation, options?: TestOperationOptions) => Promise<TestOperation>;
   /** Plans a configuration against the current state, and prepares its apply. */
-  planned: (options: PieceOptions & { files: string }) => Promise<Piece>;
+  prepareApply: (options: TestOperationOptions & { files: string }) => Promise<TestOperation>;
   /**
    * Kills a runner when it sends `request`: either before the server receives it, or after the server handles it and
    * before the response is sent.
    *
    * @returns a promise that resolves once the runner has been killed
    */
-  killAt: (piece: Piece, request: string, when: 'before' | 'after') => Promise<void>;
+  killAt: (wrapOperation: TestOperation, request: string, when: 'before' | 'after') => Promise<void>;
   /** Stops injecting faults. */
-  heal: () => void;
+  clearFaults: () => void;
   /** Reads the lines of a file in `scratch`, which record what the configuration did and how often. */
-  happened: (file: string) => Promise<string[]>;
+  readLines: (file: string) => Promise<string[]>;
   /** The newest final state. */
   state: () => Promise<{ bytes: Buffer; digest: string } | undefined>;
   /** Stores a state as a user would. */
@@ -102,9 +115,9 @@ export interface Rig {
 }
 
 /** Plans created from an empty state, keyed by configuration, so that several tests can apply them. */
-export type PlanCache = Map<string, Promise<BakedPlan>>;
+export type PlanCache = Map<string, Promise<PrebuiltPlan>>;
 
-export interface PieceOptions {
+export interface TestOperationOptions {
   /** The configuration: text of `main.tf`, or files by name. */
   files?: string | Record<string, string>;
   variables?: (Pick<Variable, 'key' | 'value'> & Partial<Variable>)[];
@@ -120,7 +133,7 @@ export interface PieceOptions {
 const TIMES: Partial<RunnerTimes> = { sync: 100, mirror: 20, endSession: 1000 };
 
 /** Finds the Terraform binary on this machine. @throws Error if there is none */
-export async function terraformHere(): Promise<{ name: 'terraform'; version: string; path: string }> {
+export async function findLocalTerraform(): Promise<{ name: 'terraform'; version: string; path: string }> {
   const { engines } = await findEngines(process.env);
   const found = engines.find(({ name }) => name === 'terraform');
   if (found === undefined) {
@@ -129,7 +142,7 @@ export async function terraformHere(): Promise<{ name: 'terraform'; version: str
   return { name: 'terraform', version: found.version, path: found.path };
 }
 
-async function archiveOf(files: Record<string, string>): Promise<Buffer> {
+async function buildArchive(files: Record<string, string>): Promise<Buffer> {
   const archive = pack();
   for (const [name, text] of Object.entries(files)) archive.entry({ name }, text);
   archive.finalize();
@@ -139,18 +152,21 @@ async function archiveOf(files: Record<string, string>): Promise<Buffer> {
 }
 
 /** @param cache stores plans created from an empty state, so that each is created only once */
-export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
-  const engine = await terraformHere();
+export async function createRunnerTestEnv(cache: PlanCache = new Map()): Promise<RunnerTestEnv> {
+  const engine = await findLocalTerraform();
   const root = await mkdtemp(join(tmpdir(), 'drover-runner-'));
-  const server = await startOwnServer({ folder: join(root, 'server') });
-  const proxy = await startMeddlingProxy(server.url);
+  const server = await startTestStateServer({ folder: join(root, 'server') });
+  const proxy = await startRunnerFaultProxy(server.url);
   const workspace = randomUUID();
   const started: number[] = [];
-  const options = new Map<string, PieceOptions>();
+  const options = new Map<string, TestOperationOptions>();
   /** Serializes run creation, because only one run at a time can hold the slot. */
-  let inTurn: Promise<unknown> = Promise.resolve();
+  let queue: Promise<unknown> = Promise.resolve();
 
-  function piece({ operation: prepared, token }: Required<PreparedOperation>, given: PieceOptions): Piece {
+  function wrapOperation(
+    { operation: prepared, token }: Required<PreparedOperation>,
+    given: TestOperationOptions,
+  ): TestOperation {
     const operation = { ...prepared, ...given.operation, id: prepared.id };
     const { id, run } = operation;
     const folder = join(root, 'ops', id);
@@ -175,11 +191,11 @@ export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
       record,
       seen: () => proxy.seen(id),
       async control(body) {
-        await good(server.bridge('POST', `/ops/v1/${id}/control`, body));
+        await expectOk(server.bridge('POST', `/ops/v1/${id}/control`, body));
       },
-      prepare: () => writeOrder(folder, order),
+      prepare: () => writeRunnerOrder(folder, order),
       async start() {
-        await writeOrder(folder, order);
+        await writeRunnerOrder(folder, order);
         const pid = await startRunner({ folder, order, env: { ...process.env, ...given.env } });
         started.push(pid);
         return pid;
@@ -205,21 +221,21 @@ export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
   }
 
   /** Returns the operation's variables, plus `SCRATCH`, where the configuration records its progress. */
-  const variablesOf = (given: PieceOptions): Variable[] =>
+  const variablesOf = (given: TestOperationOptions): Variable[] =>
     [{ key: 'SCRATCH', value: root, variableType: 'environment' as const }, ...(given.variables ?? [])].map(
       (each): Variable => ({ variableType: 'terraform', valueFormat: 'string', sensitive: false, ...each }),
     );
 
-  const inputsOf = async (given: PieceOptions): Promise<{ archive: Buffer; variables: Buffer }> => {
+  const inputsOf = async (given: TestOperationOptions): Promise<{ archive: Buffer; variables: Buffer }> => {
     const files = typeof given.files === 'string' ? { 'main.tf': given.files } : (given.files ?? {});
-    return { archive: await archiveOf(files), variables: Buffer.from(JSON.stringify(variablesOf(given))) };
+    return { archive: await buildArchive(files), variables: Buffer.from(JSON.stringify(variablesOf(given))) };
   };
 
   /** Creates a run in the workspace, and transfers the slot to it from the previous run. */
-  function runOf(given: PieceOptions): Promise<string> {
+  function createRun(given: TestOperationOptions): Promise<string> {
     const { plan, engine: wanted, workdir, timeoutMs } = given.operation ?? {};
-    const made = inTurn.then(async () =>
-      makeRun(server, workspace, {
+    const made = queue.then(async () =>
+      seedRun(server, workspace, {
         ...(await inputsOf(given)),
         pin: {
           ...(plan !== undefined && { targets: plan.targets, replace: plan.replace }),
@@ -231,59 +247,59 @@ export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
         },
       }),
     );
-    inTurn = made.catch(() => undefined);
+    queue = made.catch(() => undefined);
     return made;
   }
 
-  const rig: Rig = {
+  const testEnv: RunnerTestEnv = {
     proxy,
     server,
     workspace,
     scratch: root,
     async plan(given = {}) {
-      const made = piece(await preparePlan(server, await runOf(given)), given);
+      const made = wrapOperation(await preparePlan(server, await createRun(given)), given);
       options.set(made.id, given);
       return made;
     },
     async apply(plan, given = options.get(plan.id) ?? {}) {
       await plan.result();
-      return piece(await prepareApply(server, plan.run, given), given);
+      return wrapOperation(await prepareApply(server, plan.run, given), given);
     },
-    async planned(given) {
+    async prepareApply(given) {
       const make = async () => {
-        const plan = await rig.plan(given);
+        const plan = await testEnv.plan(given);
         await plan.start();
         const result = await plan.result();
         if (result.plan === undefined) throw new Error(`no plan: ${JSON.stringify(result)}`);
         return { plan, result };
       };
-      if ((await rig.state()) !== undefined) return rig.apply((await make()).plan, given);
-      const baked =
-        cache.get(given.files) ?? make().then(({ plan, result }) => takePlan(server, plan.run, result));
-      cache.set(given.files, baked);
-      const plan = await baked;
+      if ((await testEnv.state()) !== undefined) return testEnv.apply((await make()).plan, given);
+      const prebuilt =
+        cache.get(given.files) ?? make().then(({ plan, result }) => downloadPlan(server, plan.run, result));
+      cache.set(given.files, prebuilt);
+      const plan = await prebuilt;
       // A new run reuses the plan, as if it had been created on another host.
-      const run = await runOf(given);
-      await bringPlan(server, run, plan);
-      return piece(await prepareApply(server, run, given), given);
+      const run = await createRun(given);
+      await uploadPlan(server, run, plan);
+      return wrapOperation(await prepareApply(server, run, given), given);
     },
-    killAt: (struck, request, when) =>
+    killAt: (target, request, when) =>
       new Promise((resolve) => {
-        const meddle: Meddler = async ({ what, operation }) => {
-          if (what !== request || operation !== struck.id) return undefined;
-          const { pid } = JSON.parse(await readFile(struck.paths.lock, 'utf8')) as { pid: number };
-          kill(pid, 'SIGKILL');
+        const hook: RunnerFaultHook = async ({ what, operation }) => {
+          if (what !== request || operation !== target.id) return undefined;
+          const { pid } = JSON.parse(await readFile(target.paths.lock, 'utf8')) as { pid: number };
+          signalIfAlive(pid, 'SIGKILL');
           resolve();
           return 'hang';
         };
-        if (when === 'before') proxy.meddle = meddle;
-        else proxy.meddleAfter = meddle;
+        if (when === 'before') proxy.beforeRequest = hook;
+        else proxy.afterRequest = hook;
       }),
-    heal() {
-      proxy.meddle = () => Promise.resolve(undefined);
-      proxy.meddleAfter = () => Promise.resolve(undefined);
+    clearFaults() {
+      proxy.beforeRequest = () => Promise.resolve(undefined);
+      proxy.afterRequest = () => Promise.resolve(undefined);
     },
-    happened: async (file) =>
+    readLines: async (file) =>
       (await readFile(join(root, file), 'utf8').catch(() => '')).split('\n').filter((line) => line !== ''),
     async state() {
       const { status, bytes } = await server.worker('GET', `/state/v1/${workspace}`);
@@ -294,22 +310,22 @@ export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
       const source = async function* (): AsyncIterable<Uint8Array> {
         yield await Promise.resolve(bytes);
       };
-      await slots.lock(workspace, { id: 'lock', info: '{}', user: 'test-user', mayMend: false });
-      const state = await keepState(contents, workspace, source());
-      await versions.addByPerson(workspace, { lock: 'lock', user: 'test-user' }, state);
+      await slots.lock(workspace, { id: 'lock', info: '{}', user: 'test-user', mayRepair: false });
+      const state = await storeCompleteState(contents, workspace, source());
+      await versions.addByUser(workspace, { lock: 'lock', user: 'test-user' }, state);
       await slots.unlock(workspace, 'lock');
     },
     async stateResources() {
-      const state = await rig.state();
+      const state = await testEnv.state();
       if (state === undefined) return [];
       const { resources } = JSON.parse(state.bytes.toString('utf8')) as {
-        resources: Awaited<ReturnType<Rig['stateResources']>>;
+        resources: Awaited<ReturnType<RunnerTestEnv['stateResources']>>;
       };
       return resources;
     },
     async close() {
       for (const pid of started) {
-        for (const each of [pid, ...(await processesOfSession(pid))]) kill(each, 'SIGKILL');
+        for (const each of [pid, ...(await listSessionProcesses(pid))]) signalIfAlive(each, 'SIGKILL');
         await pollFor('the end of a runner', async () => (await processStart(pid)) === undefined);
       }
       await proxy.close();
@@ -317,13 +333,13 @@ export async function createRig(cache: PlanCache = new Map()): Promise<Rig> {
       await rm(root, { recursive: true, force: true });
     },
   };
-  return rig;
+  return testEnv;
 }
 
 export { exists };
 
 /** Sends a signal to a process that may have exited. */
-export function kill(pid: number, signal: NodeJS.Signals): void {
+export function signalIfAlive(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {
@@ -336,10 +352,11 @@ async function enginePid({ engine }: FolderPaths): Promise<number | undefined> {
   return text === undefined ? undefined : (JSON.parse(text) as { pid: number }).pid;
 }
 
-export const gone = (pid: number): Promise<boolean> =>
+export const waitForProcessExit = (pid: number): Promise<boolean> =>
   pollFor(`the end of process ${pid}`, async () => (await processStart(pid)) === undefined);
 
-export const verdictOf = (result: OperationResult): ApplyVerdict | PlanVerdict =>
-  result.kind === 'apply' ? judgeApply(result) : judgePlan(result);
+export const getOperationVerdict = (result: OperationResult): ApplyVerdict | PlanVerdict =>
+  result.kind === 'apply' ? evaluateApplyResult(result) : evaluatePlanResult(result);
 
-export const filesIn = (folder: string): Promise<string[]> => readdir(folder, { recursive: true });
+export const listFilesRecursively = (folder: string): Promise<string[]> =>
+  readdir(folder, { recursive: true });

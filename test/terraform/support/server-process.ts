@@ -18,7 +18,7 @@ export interface ServerProcess {
 }
 
 /** Thrown when the server exits before it is ready. */
-export class ServerEnded extends Error {
+export class ServerExitedError extends Error {
   readonly code: number | null;
   constructor(code: number | null, lines: readonly string[]) {
     super(`the server ended with code ${code}: ${lines.join('\n')}`);
@@ -27,7 +27,7 @@ export class ServerEnded extends Error {
 }
 
 /** The log line that the server writes when it is ready. */
-interface Ready {
+interface ReadyLine {
   msg: string;
   port: number;
   ports: number[];
@@ -40,17 +40,17 @@ export async function startServerProcess(settings: Record<string, string>): Prom
     env: { PATH: process.env.PATH, DROVER_KUBECONFIG: servers.kubeconfig, DROVER_PORT: '0', ...settings },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  const ended = exitOf(child);
-  const { port, ports, publicPort } = await new Promise<Ready>((resolve, reject) => {
+  const ended = waitForExit(child);
+  const { port, ports, publicPort } = await new Promise<ReadyLine>((resolve, reject) => {
     const lines: string[] = [];
     const read = (line: string): void => {
       lines.push(line);
-      const said = line.startsWith('{') ? (JSON.parse(line) as Ready) : undefined;
-      if (said?.msg === 'server is ready') resolve(said);
+      const entry = line.startsWith('{') ? (JSON.parse(line) as ReadyLine) : undefined;
+      if (entry?.msg === 'server is ready') resolve(entry);
     };
     createInterface({ input: child.stdout }).on('line', read);
     createInterface({ input: child.stderr }).on('line', read);
-    void ended.then((code) => reject(new ServerEnded(code, lines)));
+    void ended.then((code) => reject(new ServerExitedError(code, lines)));
   });
   return {
     url: `http://127.0.0.1:${port}`,
@@ -67,5 +67,5 @@ export async function startServerProcess(settings: Record<string, string>): Prom
   };
 }
 
-const exitOf = (child: ChildProcess): Promise<number | null> =>
+const waitForExit = (child: ChildProcess): Promise<number | null> =>
   new Promise((resolve) => child.once('close', (code) => resolve(code)));

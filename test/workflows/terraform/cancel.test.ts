@@ -7,7 +7,7 @@ import {
   pinnedTask,
   planEnd,
   startScriptedTerraform,
-  wholeOf,
+  mergeRunUpdates,
 } from '../../support/scripted-terraform.js';
 import type { ScriptedTerraform, ScriptedTfRun } from '../../support/scripted-terraform.js';
 import { servers } from '../../support/servers.js';
@@ -19,7 +19,7 @@ beforeAll(async () => {
 afterAll(() => scripted.close());
 
 const CANCEL = () => ({ kind: 'cancel', user: 'ann', interrupt: false }) as const;
-const isAt = (run: ScriptedTfRun, stage: string) =>
+const waitForStage = (run: ScriptedTfRun, stage: string) =>
   run.until(`it is at ${stage}`, ({ progress }) => progress?.stage === stage);
 
 describe.concurrent('canceling a run', () => {
@@ -37,18 +37,18 @@ describe.concurrent('canceling a run', () => {
       tasks: () => 'running',
       confirm: CANCEL,
     });
-    await isAt(run, 'pre_plan_run_tasks');
+    await waitForStage(run, 'pre_plan_run_tasks');
     await run.until('the task is called', () => run.recording.events.includes('ask scan pre_plan'));
     expect(await run.request('1')).toMatchObject({ kind: 'done' });
     expect(await run.result()).toMatchObject({ phase: 'cancelled', reason: 'Cancelled' });
     expect(run.recording.events).toContain('cancel tasks pre_plan');
-    expect(wholeOf(run.recording).tasks).toMatchObject([{ name: 'scan', status: 'cancelled' }]);
+    expect(mergeRunUpdates(run.recording).tasks).toMatchObject([{ name: 'scan', status: 'cancelled' }]);
     expect(run.recording.events).not.toContain('start plan-1');
   });
 
   it('discards a plan that is waiting for approval [T15.1]', async ({ expect }) => {
     const run = await scripted.run();
-    await isAt(run, 'apply_pending');
+    await waitForStage(run, 'apply_pending');
     await run.handle.cancel();
     expect(await run.result()).toMatchObject({ phase: 'cancelled' });
     expect(run.recording.events).toContain('slot free');
@@ -66,7 +66,7 @@ describe.concurrent('canceling a run', () => {
         throw new CancelledFailure('canceled');
       },
     });
-    await isAt(run, 'fetching');
+    await waitForStage(run, 'fetching');
     await run.handle.signal('cancel');
     expect(await run.result()).toMatchObject({ phase: 'cancelled' });
   });
@@ -94,8 +94,8 @@ describe.concurrent('canceling a run', () => {
   it('interrupts a running plan, and kills it if it does not stop [T15.2]', async ({ expect }) => {
     const run = await scripted.run({ held: ['plan-1'] });
     const plan = await run.operation('plan-1');
-    plan.say({ ...begun(), step: 'planning' });
-    await isAt(run, 'planning');
+    plan.report({ ...begun(), step: 'planning' });
+    await waitForStage(run, 'planning');
     await run.handle.signal('cancel');
     await run.until('a kill', () => run.recording.events.includes('kill plan-1'));
     plan.end(planEnd({ phase: 'cancelled', reason: 'Cancelled', message: 'interrupted' }));
@@ -111,8 +111,8 @@ describe.concurrent('canceling a run', () => {
   it('revokes an apply that is still being prepared [T15.2]', async ({ expect }) => {
     const run = await scripted.run({ pin: { autoApply: true }, held: ['apply'] });
     const apply = await run.operation('apply');
-    apply.say({ step: 'restoring_plan' });
-    await isAt(run, 'restoring_plan');
+    apply.report({ step: 'restoring_plan' });
+    await waitForStage(run, 'restoring_plan');
     await run.handle.signal('cancel');
     expect(await run.result()).toMatchObject({ phase: 'cancelled' });
     expect(run.recording.events).toContain('revoke apply: revoked');
@@ -121,8 +121,8 @@ describe.concurrent('canceling a run', () => {
   it('has no effect if the apply starts first [T15.2] [T15.3]', async ({ expect }) => {
     const run = await scripted.run({ pin: { autoApply: true }, held: ['apply'] });
     const apply = await run.operation('apply');
-    apply.say({ ...begun(), step: 'restoring_plan' });
-    await isAt(run, 'restoring_plan');
+    apply.report({ ...begun(), step: 'restoring_plan' });
+    await waitForStage(run, 'restoring_plan');
     await run.handle.signal('cancel');
     await run.until(
       'a CancelNeedsInterrupt event',
@@ -147,11 +147,11 @@ describe.concurrent('canceling a run', () => {
       },
     });
     const apply = await run.operation('apply');
-    apply.say({ ...begun(), step: 'applying' });
-    await isAt(run, 'applying');
+    apply.report({ ...begun(), step: 'applying' });
+    await waitForStage(run, 'applying');
     expect(await run.request('plain')).toMatchObject({ kind: 'refused', reason: 'CancelNeedsInterrupt' });
     expect(await run.request('interrupt')).toMatchObject({ kind: 'done' });
-    apply.say({ isInterrupted: true });
+    apply.report({ isInterrupted: true });
     await run.until('it is stuck', ({ progress }) => progress?.waiting?.reason === 'Stuck');
     await run.until('a notification is sent', () =>
       run.recording.events.includes('tell ops attention_required Stuck'),
@@ -172,7 +172,7 @@ describe.concurrent('canceling a run', () => {
   }) => {
     const run = await scripted.run({ pin: { autoApply: true, applyTimeoutMs: 300 }, held: ['apply'] });
     const apply = await run.operation('apply');
-    apply.say({ ...begun(), step: 'applying' });
+    apply.report({ ...begun(), step: 'applying' });
     await run.until('it is stuck', ({ progress }) => progress?.waiting?.reason === 'Stuck');
     apply.end(applyEnd({ phase: 'failed', reason: 'ApplyTimeout', message: 'too long' }));
     expect(await run.result()).toMatchObject({ phase: 'failed', reason: 'ApplyTimeout' });
@@ -181,13 +181,13 @@ describe.concurrent('canceling a run', () => {
   it('is only recorded while the state is being saved [T15.4]', async ({ expect }) => {
     const run = await scripted.run({ pin: { autoApply: true }, held: ['apply'], confirm: CANCEL });
     const apply = await run.operation('apply');
-    apply.say({ ...begun(), step: 'saving_state' });
-    const { stateSaved } = await isAt(run, 'saving_state');
+    apply.report({ ...begun(), step: 'saving_state' });
+    const { stateSaved } = await waitForStage(run, 'saving_state');
     expect(stateSaved).toBe(false);
     expect(await run.request('1')).toMatchObject({ kind: 'refused', reason: 'CancelTooLate' });
     await run.until('a reminder', ({ events }) => events?.some(({ reason }) => reason === 'Saving') === true);
     apply.end(applyEnd({ phase: 'applied' }, { state: { serial: 1, lineage: 'l', resourceCount: 1 } }));
     expect(await run.result()).toMatchObject({ phase: 'applied' });
-    expect(wholeOf(run.recording).stateSaved).toBe(true);
+    expect(mergeRunUpdates(run.recording).stateSaved).toBe(true);
   });
 });

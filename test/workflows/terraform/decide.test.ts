@@ -1,7 +1,12 @@
 /** Decisions by users and run tasks about a Terraform run: approvals, gates and overrides. */
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import type { ConfirmedRequest } from '../../../workflows/terraform/contract-bridge.js';
-import { pinnedTask, planned, startScriptedTerraform, wholeOf } from '../../support/scripted-terraform.js';
+import {
+  pinnedTask,
+  planned,
+  startScriptedTerraform,
+  mergeRunUpdates,
+} from '../../support/scripted-terraform.js';
 import type { ScriptedTerraform, ScriptedTfRun } from '../../support/scripted-terraform.js';
 import { servers } from '../../support/servers.js';
 
@@ -11,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => scripted.close());
 
-const said = (answer: 'approve' | 'reject', user: string, permitted: boolean): ConfirmedRequest => ({
+const answerFrom = (answer: 'approve' | 'reject', user: string, permitted: boolean): ConfirmedRequest => ({
   kind: 'answer',
   answer,
   user,
@@ -19,7 +24,7 @@ const said = (answer: 'approve' | 'reject', user: string, permitted: boolean): C
   comment: 'seen',
   permitted,
 });
-const isPending = (run: ScriptedTfRun) =>
+const waitForApplyPending = (run: ScriptedTfRun) =>
   run.until('the run is waiting for approval', ({ progress }) => progress?.phase === 'apply_pending');
 const short = { quorum: 1, timeoutMs: 4000 };
 
@@ -27,9 +32,9 @@ describe.concurrent('an approval', () => {
   it('takes effect once the quorum is reached [T6.4]', async ({ expect }) => {
     const run = await scripted.run({
       pin: { approval: { quorum: 2, timeoutMs: 120_000 } },
-      confirm: (id) => said('approve', id, id === 'cid'),
+      confirm: (id) => answerFrom('approve', id, id === 'cid'),
     });
-    await isPending(run);
+    await waitForApplyPending(run);
     expect(await run.request('bob')).toMatchObject({
       kind: 'done',
       message: expect.stringContaining('more approvals are required'),
@@ -40,7 +45,7 @@ describe.concurrent('an approval', () => {
     expect(await run.request('bob')).toMatchObject({ kind: 'done' });
     await run.request('cid');
     expect(await run.result()).toMatchObject({ phase: 'applied' });
-    expect(wholeOf(run.recording).answers).toMatchObject([{ user: 'bob' }, { user: 'cid' }]);
+    expect(mergeRunUpdates(run.recording).answers).toMatchObject([{ user: 'bob' }, { user: 'cid' }]);
   });
 
   it('has no effect if it is for another plan or was not recorded [T6.5] [T1.8]', async ({ expect }) => {
@@ -51,7 +56,7 @@ describe.concurrent('an approval', () => {
           ? { kind: 'refused', reason: 'PlanDigestMismatch', message: 'that is not the plan' }
           : { kind: 'refused', reason: 'Unverified', message: 'no such record' },
     });
-    await isPending(run);
+    await waitForApplyPending(run);
     expect(await run.request('other')).toMatchObject({ kind: 'refused', reason: 'PlanDigestMismatch' });
     expect(await run.request('forged')).toMatchObject({ kind: 'refused', reason: 'Unverified' });
     await expect(run.request('')).rejects.toThrow();
@@ -60,8 +65,8 @@ describe.concurrent('an approval', () => {
   });
 
   it('is denied by a single rejection [T6.4]', async ({ expect }) => {
-    const run = await scripted.run({ confirm: () => said('reject', 'bob', false) });
-    await isPending(run);
+    const run = await scripted.run({ confirm: () => answerFrom('reject', 'bob', false) });
+    await waitForApplyPending(run);
     await run.request('1');
     expect(await run.result()).toMatchObject({
       phase: 'cancelled',
@@ -86,13 +91,13 @@ describe.concurrent('an approval', () => {
   });
 
   it('does not count before the plan or after the decision [T6.5]', async ({ expect }) => {
-    const run = await scripted.run({ turn: 'test', confirm: () => said('approve', 'bob', true) });
+    const run = await scripted.run({ turn: 'test', confirm: () => answerFrom('approve', 'bob', true) });
     expect(await run.request('early')).toMatchObject({ kind: 'refused', reason: 'NotApplyPending' });
     await run.handle.signal('granted', {});
-    await isPending(run);
+    await waitForApplyPending(run);
     expect(await run.request('now')).toMatchObject({ kind: 'done' });
     expect(await run.result()).toMatchObject({ phase: 'applied' });
-    expect(wholeOf(run.recording).answers).toHaveLength(1);
+    expect(mergeRunUpdates(run.recording).answers).toHaveLength(1);
   });
 
   it('must acknowledge the in-doubt resources that the plan creates [T8.9]', async ({ expect }) => {
@@ -104,7 +109,7 @@ describe.concurrent('an approval', () => {
         return { kind: 'refused', reason: 'Acknowledge', message: 'ack=InDoubt' };
       },
     });
-    await isPending(run);
+    await waitForApplyPending(run);
     expect(await run.request('1')).toMatchObject({ reason: 'Acknowledge' });
     expect(doubted).toEqual(['a.one']);
     await run.result();
@@ -135,7 +140,7 @@ describe.concurrent('a task', () => {
       'ask post_apply post_apply',
       'slot free',
     ]);
-    expect(wholeOf(run.recording)).toMatchObject({
+    expect(mergeRunUpdates(run.recording)).toMatchObject({
       progress: { stage: 'post_apply_run_tasks' },
       tasks: [
         { status: 'passed' },
@@ -172,11 +177,11 @@ describe.concurrent('a task', () => {
         return { kind: 'override', task: 'hint', user: 'ann', at: 'now', comment: 'known' };
       },
     });
-    await isPending(run);
+    await waitForApplyPending(run);
     expect(await run.request('1')).toMatchObject({ kind: 'done' });
     expect(level).toBe('hint');
     await run.result();
-    expect(wholeOf(run.recording).tasks).toMatchObject([
+    expect(mergeRunUpdates(run.recording).tasks).toMatchObject([
       { name: 'hint', status: 'overridden', overrideBy: 'ann' },
     ]);
   });
@@ -218,6 +223,6 @@ describe.concurrent('a task', () => {
     expect(run.recording.events).not.toContain('start plan-1');
     status = 'passed';
     expect(await run.result()).toMatchObject({ phase: 'success' });
-    expect(wholeOf(run.recording).tasks).toMatchObject([{ name: 'slow', status: 'passed' }]);
+    expect(mergeRunUpdates(run.recording).tasks).toMatchObject([{ name: 'slow', status: 'passed' }]);
   });
 });

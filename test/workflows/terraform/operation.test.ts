@@ -6,7 +6,7 @@ import {
   planEnd,
   planned,
   startScriptedTerraform,
-  wholeOf,
+  mergeRunUpdates,
 } from '../../support/scripted-terraform.js';
 import type { ScriptedTerraform } from '../../support/scripted-terraform.js';
 import { servers } from '../../support/servers.js';
@@ -51,7 +51,7 @@ describe.concurrent('an operation', () => {
       pin: { autoApply: true, notifications: [{ name: 'ops', events: ['attention_required'] }] },
     });
     const apply = await run.operation('apply');
-    apply.say({ ...begun(), step: 'applying', heartbeatAt: old() });
+    apply.report({ ...begun(), step: 'applying', heartbeatAt: old() });
     const silent = await run.until(
       'it is silent',
       ({ progress }) => progress?.waiting?.reason === 'HostSilent',
@@ -61,9 +61,9 @@ describe.concurrent('an operation', () => {
       waiting: { message: expect.stringContaining('host "box"') },
     });
     const reminders = () =>
-      wholeOf(run.recording).events?.filter(({ reason }) => reason === 'HostSilent').length ?? 0;
+      mergeRunUpdates(run.recording).events?.filter(({ reason }) => reason === 'HostSilent').length ?? 0;
     await run.until('a reminder', () => reminders() > 1);
-    apply.say({ ...begun() });
+    apply.report({ ...begun() });
     await run.until(
       'it is back',
       ({ progress }) => progress?.stage === 'applying' && progress.waiting === undefined,
@@ -78,12 +78,12 @@ describe.concurrent('an operation', () => {
   it('is started again on any host if it was only prepared on a silent host [T16.2]', async ({ expect }) => {
     const run = await scripted.run({ pin: { type: 'plan_only' }, held: ['plan-1'] });
     const plan = await run.operation('plan-1');
-    plan.say({ heartbeatAt: old() });
+    plan.report({ heartbeatAt: old() });
     await run.until(
       'another start',
       () => run.recording.events.filter((event) => event === 'start plan-1').length > 1,
     );
-    plan.say(begun());
+    plan.report(begun());
     plan.end(planned());
     expect(await run.result()).toMatchObject({ phase: 'success' });
   });
@@ -92,7 +92,7 @@ describe.concurrent('an operation', () => {
     const run = await scripted.run({ pin: { type: 'plan_only' }, held: ['plan-1'] });
     const plan = await run.operation('plan-1');
     const busy = setInterval(() => {
-      plan.say(begun());
+      plan.report(begun());
     }, 5);
     try {
       await run.until('the operation is updated', () => plan.news.revision > 1);
@@ -109,10 +109,10 @@ describe.concurrent('an operation', () => {
   it('is tracked through its record if its workflow is terminated [T16.3]', async ({ expect }) => {
     const run = await scripted.run({ pin: { type: 'plan_only' }, held: ['plan-1'] });
     const plan = await run.operation('plan-1');
-    plan.say(begun());
+    plan.report(begun());
     await run.until('it plans', ({ progress }) => progress?.host === 'box');
     await scripted.client.workflow.getHandle(`${run.handle.workflowId}/plan-1`).terminate();
-    plan.say({ step: 'saving_plan' });
+    plan.report({ step: 'saving_plan' });
     await run.until('the new stage is reported', ({ progress }) => progress?.stage === 'saving_plan');
     plan.end(planEnd({ phase: 'failed', reason: 'PlanFailed', message: 'no' }));
     expect(await run.result()).toMatchObject({ phase: 'failed', reason: 'PlanFailed' });
@@ -121,7 +121,7 @@ describe.concurrent('an operation', () => {
   it('continues when its run is reset, and the reset run tracks it [T16.3]', async ({ expect }) => {
     const run = await scripted.run({ pin: { autoApply: true }, held: ['apply'] });
     const apply = await run.operation('apply');
-    apply.say({ ...begun(), step: 'applying' });
+    apply.report({ ...begun(), step: 'applying' });
     await run.until('it applies', ({ progress }) => progress?.stage === 'applying');
     const { workflowService } = scripted.client;
     const execution = { workflowId: run.handle.workflowId, runId: (await run.handle.describe()).runId };
@@ -155,13 +155,13 @@ it('an operation is watched from the main queue while its host has no worker, an
 }) => {
   const run = await scripted.run({ held: ['apply'], pin: { autoApply: true } });
   const apply = await run.operation('apply');
-  apply.say({ ...begun(), step: 'restoring_plan' });
+  apply.report({ ...begun(), step: 'restoring_plan' });
   await run.until('it prepares', ({ progress }) => progress?.stage === 'restoring_plan');
   await scripted.stopHost();
-  apply.say({ ...begun(), step: 'applying' });
+  apply.report({ ...begun(), step: 'applying' });
   await run.until('the record is watched', ({ progress }) => progress?.stage === 'applying');
   await scripted.startHost();
-  apply.say({ ...begun(), step: 'saving_state' });
+  apply.report({ ...begun(), step: 'saving_state' });
   await run.until('the run continues', ({ progress }) => progress?.stage === 'saving_state');
   apply.end(applyEnd({ phase: 'applied' }));
   expect(await run.result()).toMatchObject({ phase: 'applied' });

@@ -8,7 +8,7 @@ import type { ScriptedTerraform } from '../../support/scripted-terraform.js';
 import { servers } from '../../support/servers.js';
 
 const GENERATIONS = 120;
-const ASKERS = 4;
+const QUERY_CLIENTS = 4;
 const codePath = fileURLToPath(new URL('../../../dist/workflow-bundle.js', import.meta.url));
 
 let scripted: ScriptedTerraform;
@@ -23,7 +23,7 @@ it('an entity that is queried while it verifies a series of specs can be replaye
   const workspace = scripted.workspace();
   await workspace.startEpoch(1);
   const over = new AbortController();
-  const asking = Array.from({ length: ASKERS }, async () => {
+  const querying = Array.from({ length: QUERY_CLIENTS }, async () => {
     while (!over.signal.aborted) await workspace.handle().query('queue');
   });
   try {
@@ -36,7 +36,7 @@ it('an entity that is queried while it verifies a series of specs can be replaye
     );
   } finally {
     over.abort();
-    await Promise.all(asking);
+    await Promise.all(querying);
   }
   const handle = workspace.handle();
   await expect(

@@ -8,7 +8,7 @@ import {
   planEnd,
   planned,
   startScriptedTerraform,
-  wholeOf,
+  mergeRunUpdates,
 } from '../../support/scripted-terraform.js';
 import type { ScriptedTerraform } from '../../support/scripted-terraform.js';
 import { servers } from '../../support/servers.js';
@@ -47,7 +47,7 @@ describe.concurrent('a run', () => {
     expect(Date.parse(waiting.plan?.approveBy ?? '')).toBeGreaterThan(Date.now());
     expect(await run.request('1')).toMatchObject({ kind: 'done' });
     const apply = await run.operation('apply');
-    apply.say({
+    apply.report({
       ...begun(),
       step: 'applying',
       moves: [{ address: 'a.one', action: 'create', status: 'completed' }],
@@ -64,7 +64,7 @@ describe.concurrent('a run', () => {
       ),
     );
     expect(await run.result()).toMatchObject({ phase: 'applied' });
-    expect(wholeOf(run.recording)).toMatchObject({
+    expect(mergeRunUpdates(run.recording)).toMatchObject({
       progress: {
         phase: 'applied',
         stage: 'saving_state',
@@ -81,8 +81,8 @@ describe.concurrent('a run', () => {
     const order = ['enqueue', 'pin', 'slot', 'fetch', 'start plan-1', 'start apply', 'slot free', 'released'];
     expect(events.filter((event) => order.includes(event))).toEqual(order);
     expect(events).toContain('tell ops approval_required');
-    const told = wholeOf(run.recording).events?.map(({ reason }) => reason);
-    expect(told).toEqual(expect.arrayContaining(['ApplyPending', 'RequestDone', 'Applied']));
+    const reasons = mergeRunUpdates(run.recording).events?.map(({ reason }) => reason);
+    expect(reasons).toEqual(expect.arrayContaining(['ApplyPending', 'RequestDone', 'Applied']));
   });
 
   it("applies automatically with the bridge's permit if autoApply is set [T6.6]", async ({ expect }) => {
@@ -112,7 +112,7 @@ describe.concurrent('a run', () => {
   it('of type plan_only takes no slot and succeeds regardless of changes [T4.1]', async ({ expect }) => {
     const run = await scripted.run({ pin: { type: 'plan_only' } });
     expect(await run.result()).toMatchObject({ phase: 'success' });
-    expect(wholeOf(run.recording).progress).toMatchObject({ phase: 'success', stage: 'completed' });
+    expect(mergeRunUpdates(run.recording).progress).toMatchObject({ phase: 'success', stage: 'completed' });
     expect(run.recording.events).toEqual(['enqueue', 'pin', 'fetch', 'start plan-1', 'released']);
   });
 
@@ -136,7 +136,7 @@ describe.concurrent('a run', () => {
     } as const;
     const run = await scripted.run({ ends: { 'plan-1': drifted }, pin: pin as never });
     expect(await run.result()).toMatchObject({ phase: 'success', reason: 'Drifted' });
-    const { drift } = wholeOf(run.recording);
+    const { drift } = mergeRunUpdates(run.recording);
     expect(drift).toMatchObject({ hasDrift: true, driftCount: 1, resources: ['a.one'] });
     expect(run.recording.events).toContain('tell ops drift_detected');
     const again = await scripted.run({
@@ -164,7 +164,7 @@ describe.concurrent('a run', () => {
       reason: 'PlanFailed',
       message: 'main.tf:3: no',
     });
-    expect(wholeOf(broken.recording).progress).toMatchObject({ phase: 'failed', stage: 'planning' });
+    expect(mergeRunUpdates(broken.recording).progress).toMatchObject({ phase: 'failed', stage: 'planning' });
   });
 
   it('retries a lost plan twice, then fails with PlanLost [T7.4]', async ({ expect }) => {
@@ -185,7 +185,7 @@ describe.concurrent('a run', () => {
       },
     });
     expect(await run.result()).toMatchObject({ phase: 'failed', reason: 'ApplyFailed' });
-    expect(wholeOf(run.recording).progress).toMatchObject({ partial: true, message: 'quota' });
+    expect(mergeRunUpdates(run.recording).progress).toMatchObject({ partial: true, message: 'quota' });
   });
 
   it('ends as apply_unknown if the outcome is unknown, and creates a reconcile run [T8.8] [T8.9]', async ({
@@ -202,7 +202,7 @@ describe.concurrent('a run', () => {
       },
     });
     expect(await run.result()).toMatchObject({ phase: 'apply_unknown', reason: 'EngineKilled' });
-    expect(wholeOf(run.recording)).toMatchObject({
+    expect(mergeRunUpdates(run.recording)).toMatchObject({
       inDoubt: [{ address: 'a.one', action: 'create', id: 'i-1' }],
       resources: { rows: [{ resourceAddress: 'a.one', applyStatus: 'unknown' }, { applyStatus: 'pending' }] },
     });
@@ -237,7 +237,7 @@ describe.concurrent('a run', () => {
     expect(await run.request('off')).toMatchObject({ kind: 'done' });
     apply.end(applyEnd({ phase: 'applied' }));
     await run.result();
-    expect(wholeOf(run.recording).triggers).toMatchObject([
+    expect(mergeRunUpdates(run.recording).triggers).toMatchObject([
       { name: 'on', status: 'triggered', targetRun: 'app-trg' },
       { name: 'off', status: 'skipped', temporarilyDisabled: true, disabledBy: 'ann' },
       { name: 'bad', status: 'failed', errorMessage: 'Cycle: a -> b -> a' },
@@ -282,10 +282,10 @@ describe.concurrent('a run', () => {
       reason: 'StateHeld',
       message: 'held by eve since noon',
     } as const;
-    let asked = 0;
+    let attempts = 0;
     const soon = await scripted.run({
       pin: { autoApply: true },
-      grant: () => ((asked += 1) < 2 ? held : undefined),
+      grant: () => ((attempts += 1) < 2 ? held : undefined),
     });
     expect(await soon.result()).toMatchObject({ phase: 'applied' });
     const never = await scripted.run({ grant: () => held });
@@ -310,7 +310,7 @@ describe.concurrent('a run', () => {
       deliver: () => ({ status: 'failed', responseStatusCode: 500, errorMessage: 'no' }),
     });
     const apply = await run.operation('apply');
-    apply.say({ ...begun(), step: 'applying' });
+    apply.report({ ...begun(), step: 'applying' });
     await run.until(
       'a delivery',
       ({ notifications }) =>
@@ -334,7 +334,7 @@ describe.concurrent('a run', () => {
     expect(await gone.result()).toMatchObject({ phase: 'failed', reason: 'Ended' });
     const other = await scripted.run({ pin: { autoApply: true }, release: () => refuse('OtherTurn') });
     expect(await other.result()).toMatchObject({ phase: 'applied' });
-    expect(wholeOf(other.recording).events?.map(({ reason }) => reason)).toContain('NotReleased');
+    expect(mergeRunUpdates(other.recording).events?.map(({ reason }) => reason)).toContain('NotReleased');
   });
 
   it.for<[string, object]>([
@@ -349,17 +349,17 @@ describe.concurrent('a run', () => {
       },
     ],
   ])('rejects a child workflow that is started externally: %s', async ([type, extra], { expect }) => {
-    const stranger = await scripted.client.workflow.start(type, {
+    const unsealed = await scripted.client.workflow.start(type, {
       workflowId: `stranger-${type}-${Date.now()}`,
       taskQueue: taskQueues(scripted.cluster).worker,
       args: [{ cluster: scripted.cluster, parent: 'x', run: 'x', ...extra }],
     });
-    await expect(stranger.result()).rejects.toMatchObject({ cause: { type: 'NotSealed' } });
+    await expect(unsealed.result()).rejects.toMatchObject({ cause: { type: 'NotSealed' } });
   });
 
   it('fails if it is started manually', async ({ expect }) => {
     const run = await scripted.run({ turn: 'test' }, {});
-    const stranger = await scripted.client.workflow.start('tfRun', {
+    const unsealed = await scripted.client.workflow.start('tfRun', {
       workflowId: `stranger-${run.uid}`,
       taskQueue: taskQueues(scripted.cluster).worker,
       args: [
@@ -374,7 +374,7 @@ describe.concurrent('a run', () => {
         },
       ],
     });
-    await expect(stranger.result()).rejects.toThrow();
+    await expect(unsealed.result()).rejects.toThrow();
     await run.handle.signal('cancel');
     await run.result();
   });

@@ -29,16 +29,16 @@ const add = (
   input: { createdAt?: string; isReconcile?: boolean } = {},
 ): Promise<ScriptedTfRun> =>
   scripted.run({ turn: 'workspace', ...script }, { workspaceOf: workspace, ...input });
-const has = (run: ScriptedTfRun, event: string): Promise<unknown> =>
+const waitForEvent = (run: ScriptedTfRun, event: string): Promise<unknown> =>
   pollFor(
     `${event}; saw ${run.recording.events.join(', ')}`,
     () => run.recording.events.includes(event) || undefined,
   );
 const queueOf = (workspace: ScriptedWorkspace): Promise<QueueView> => workspace.handle().query('queue');
-const view = (
+const waitForQueue = (
   workspace: ScriptedWorkspace,
   what: string,
-  test: (view: QueueView) => boolean,
+  test: (waitForQueue: QueueView) => boolean,
 ): Promise<QueueView> => poll(() => queueOf(workspace), test, { expected: what });
 const HELD: TfScript = { pin: { autoApply: true }, held: ['apply'] };
 
@@ -56,7 +56,7 @@ describe.concurrent('a workspace', () => {
         add(workspace, { pin: { type: 'plan_only' }, held: ['plan-1'] }, { createdAt: second(4 + n) }),
       ),
     );
-    const seen = await view(
+    const seen = await waitForQueue(
       workspace,
       'two plans running and three runs waiting',
       ({ planning, waiting }) => planning.length === 2 && waiting.length === 3,
@@ -76,7 +76,7 @@ describe.concurrent('a workspace', () => {
     expect(Date.parse(early.recording.finish?.progress?.completionTime ?? '')).toBeLessThan(
       Date.parse(late.recording.finish?.progress?.completionTime ?? ''),
     );
-    await view(
+    await waitForQueue(
       workspace,
       'the queue is empty',
       ({ current, planning, waiting }) => current === undefined && planning.length + waiting.length === 0,
@@ -141,14 +141,14 @@ describe.concurrent('a workspace', () => {
     const workspace = await open();
     const run = await add(workspace, HELD);
     const apply = await run.operation('apply');
-    apply.say({ ...begun(), step: 'applying' });
+    apply.report({ ...begun(), step: 'applying' });
     await run.until('it applies', ({ progress }) => progress?.stage === 'applying');
     const next = await add(workspace, { pin: { autoApply: true } });
     await run.handle.terminate();
     const { uid, handle } = run;
     const closed = { run: uid, name: 'x', workflowId: handle.workflowId, how: 'terminated' };
     await workspace.handle().signal('runClosed', closed);
-    await has(run, 'revoke apply: begun');
+    await waitForEvent(run, 'revoke apply: begun');
     // The run enqueues itself again periodically.
     expect(new Set(next.recording.events)).toEqual(new Set(['enqueue']));
     apply.end(applyEnd({ phase: 'applied' }));
@@ -164,7 +164,7 @@ describe.concurrent('a workspace', () => {
     const workspace = await open();
     const run = await add(workspace, HELD);
     const apply = await run.operation('apply');
-    apply.say({ ...begun(), step: 'applying' });
+    apply.report({ ...begun(), step: 'applying' });
     await run.until('it applies', ({ progress }) => progress?.stage === 'applying');
     const next = await add(workspace, { pin: { autoApply: true } });
     const { uid, handle } = run;
@@ -173,7 +173,7 @@ describe.concurrent('a workspace', () => {
     workspace.found = { lost: { run: uid, name: 'x', workflowId: handle.workflowId, how: 'lost' } };
     // The workspace reconciles periodically. Here, a signal triggers the reconcile.
     await workspace.handle().signal('released', { run: uid });
-    await has(run, 'revoke apply: begun');
+    await waitForEvent(run, 'revoke apply: begun');
     expect(next.recording.events).not.toContain('start apply');
     workspace.found = {};
     apply.end(applyEnd({ phase: 'applied' }));
@@ -187,14 +187,14 @@ describe.concurrent('a workspace', () => {
     const workspace = await open();
     const run = await add(workspace, { held: ['plan-1'] });
     const plan = await run.operation('plan-1');
-    plan.say({ ...begun(), step: 'planning' });
+    plan.report({ ...begun(), step: 'planning' });
     await run.until('it plans', ({ progress }) => progress?.stage === 'planning');
     const next = await add(workspace, { pin: { autoApply: true } });
     const { uid, handle } = run;
     await handle.terminate();
     const closed = { run: uid, name: 'x', workflowId: handle.workflowId, how: 'terminated' };
     await workspace.handle().signal('runClosed', closed);
-    await has(run, 'kill plan-1');
+    await waitForEvent(run, 'kill plan-1');
     const events = run.recording.events.filter((event) => event.endsWith('plan-1'));
     expect(events).toEqual(['start plan-1', 'interrupt plan-1', 'kill plan-1']);
     expect(workspace.events).not.toContain('end failed RunTerminated');
@@ -211,7 +211,7 @@ describe.concurrent('a workspace', () => {
     const former = await open();
     const run = await add(former, HELD);
     const apply = await run.operation('apply');
-    apply.say({ ...begun(), step: 'applying' });
+    apply.report({ ...begun(), step: 'applying' });
     await run.until('it applies', ({ progress }) => progress?.stage === 'applying');
     await former.handle().terminate();
     const { uid, handle } = run;
@@ -221,7 +221,7 @@ describe.concurrent('a workspace', () => {
     workspace.former = { uid: former.uid, turn: 1 };
     const closed = { run: uid, name: 'x', workflowId: handle.workflowId, how: 'lost' };
     await workspace.handle().signal('runClosed', closed);
-    await has(run, 'revoke apply: begun');
+    await waitForEvent(run, 'revoke apply: begun');
     expect(workspace.events.filter((event) => event.startsWith('end'))).toEqual([]);
     apply.end(applyEnd({ phase: 'applied' }));
     await pollFor('its end', () => workspace.ends.length > 0 || undefined);
@@ -239,13 +239,13 @@ describe.concurrent('a workspace', () => {
     const workspace = await open();
     const run = await add(workspace, HELD);
     const apply = await run.operation('apply');
-    apply.say(begun());
+    apply.report(begun());
     await run.handle.terminate();
     const { uid, handle } = run;
     await workspace
       .handle()
       .signal('runClosed', { run: uid, name: 'x', workflowId: handle.workflowId, how: 'lost' });
-    await has(run, 'revoke apply: begun');
+    await waitForEvent(run, 'revoke apply: begun');
     apply.end(applyEnd({ phase: 'apply_unknown', reason: 'RunnerLost', message: 'lost' }));
     await pollFor('its end', () => workspace.events.includes('end apply_unknown RunnerLost') || undefined);
     expect(run.recording.events).toContain('slot kept');
@@ -257,7 +257,7 @@ describe.concurrent('a workspace', () => {
     const apply = await run.operation('apply');
     const lost = await add(workspace, {}, { createdAt: second(2) });
     const next = await add(workspace, { pin: { autoApply: true } }, { createdAt: second(3) });
-    await view(workspace, 'both wait', ({ waiting }) => waiting.length === 2);
+    await waitForQueue(workspace, 'both wait', ({ waiting }) => waiting.length === 2);
     await lost.handle.terminate();
     apply.end(applyEnd({ phase: 'applied' }));
     await pollFor('its end', () => workspace.events.includes('end failed RunLost') || undefined);
@@ -302,10 +302,10 @@ describe.concurrent('a workspace', () => {
     const held = await add(workspace, HELD, { createdAt: second(1) });
     const apply = await held.operation('apply');
     const next = await add(workspace, { pin: { autoApply: true } }, { createdAt: second(2) });
-    await view(workspace, 'one waits', ({ waiting }) => waiting.length === 1);
+    await waitForQueue(workspace, 'one waits', ({ waiting }) => waiting.length === 1);
     await workspace.handle().terminate();
     await workspace.startEpoch(2);
-    const seen = await view(workspace, 'it is rebuilt', ({ current }) => current !== undefined);
+    const seen = await waitForQueue(workspace, 'it is rebuilt', ({ current }) => current !== undefined);
     expect(seen).toMatchObject({ current: { run: held.uid }, waiting: [{ run: next.uid }] });
     apply.end(applyEnd({ phase: 'applied' }));
     expect(await next.result()).toMatchObject({ phase: 'applied' });

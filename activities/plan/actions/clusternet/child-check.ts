@@ -8,16 +8,16 @@ import type { KubeClient } from '../../../../kube/client.js';
 import { isNotFound, isRetryable, KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
-import { openChild } from './child-cluster.js';
-import type { Child } from './child-cluster.js';
-import { readinessOf } from './child-readiness.js';
-import { APPS, bindingOf, isReachable, listClusters, SUBSCRIPTION_UID } from './clusternet.js';
+import { connectToChildCluster } from './child-cluster.js';
+import type { ChildConnection } from './child-cluster.js';
+import { evaluateObjectReadiness } from './child-readiness.js';
+import { APPS, bindingOf, isReachable, listManagedClusters, SUBSCRIPTION_UID } from './clusternet.js';
 import type { ManagedCluster } from './clusternet.js';
-import { driftOf } from './drift.js';
+import { findDriftedPaths } from './drift.js';
 import type { Attempt } from '../../attempt/handler.js';
-import { objectsOf } from './subscription-ready.js';
+import { listDeployedObjects } from './subscription-ready.js';
 
-export type ChildrenChecked =
+export type ChildCheckResult =
   | {
       kind: 'ready';
       /** Clusters, as `namespace/name`, in which all objects were verified. */
@@ -29,7 +29,7 @@ export type ChildrenChecked =
     }
   | { kind: 'waiting'; for: string; failure?: string };
 
-export interface CheckBounds {
+export interface ChildCheckTimeouts {
   timeoutMs: number;
   /** How long a difference is treated as a rollout in progress. After that it counts as drift. */
   driftAfterMs: number;
@@ -37,13 +37,13 @@ export interface CheckBounds {
 
 /** Clusternet applies a change within seconds. A difference that lasts longer was made in the child cluster. */
 export const DRIFT_AFTER_MS = 15_000;
-const PAUSE_MS = 1000;
+const POLL_INTERVAL_MS = 1000;
 /** Maximum number of items listed in a message. */
 const MAX_NAMED = 5;
 
-const BY_RELEASE = 'objects from a Helm chart are checked only through the release status';
+const HELM_NOT_INSPECTED = 'objects from a Helm chart are checked only through the release status';
 
-interface Seen {
+interface Observations {
   /** Clusters in which objects were inspected. */
   objects: Set<string>;
   /** Clusters with charts, whose objects are not known here. */
@@ -59,23 +59,23 @@ interface Seen {
  *
  * @param subscription the result of `evaluateSubscriptionReadiness`; `stale` Descriptions are skipped
  */
-export async function checkChildren(
+export async function checkChildClusters(
   attempt: Attempt,
   subscription: { uid: string; bindings: readonly string[]; stale: readonly string[] },
-  bounds: CheckBounds,
+  bounds: ChildCheckTimeouts,
   progress: (waitingFor: string) => void,
-): Promise<ChildrenChecked> {
+): Promise<ChildCheckResult> {
   const { kube, signal } = attempt;
   const started = Date.now();
-  const clusters = await listClusters(kube, signal);
-  const children = new Map<string, Child>();
+  const clusters = await listManagedClusters(kube, signal);
+  const children = new Map<string, ChildConnection>();
   for (const binding of subscription.bindings) {
     const cluster = clusters.find((one) => bindingOf(one) === binding);
     children.set(
       binding,
       cluster === undefined
         ? { ok: false, why: 'no ManagedCluster with this name exists' }
-        : await openChild(attempt, cluster),
+        : await connectToChildCluster(attempt, cluster),
     );
   }
   const open = [...children].flatMap(([binding, child]) => (child.ok ? [{ binding, kube: child.kube }] : []));
@@ -84,33 +84,33 @@ export async function checkChildren(
   );
   if (open.length === 0) return { kind: 'ready', verified: [], unverified, drift: [] };
   for (;;) {
-    const seen = await look(attempt, subscription, open);
+    const seen = await inspectClusters(attempt, subscription, open);
     const elapsed = Date.now() - started;
     const isStable = elapsed >= bounds.driftAfterMs;
     const pending = [...seen.failures, ...seen.waiting, ...(isStable ? [] : seen.drift)];
     if (pending.length === 0) {
       const charts = open
         .filter(({ binding }) => seen.charts.has(binding))
-        .map(({ binding }) => ({ binding, why: BY_RELEASE }));
+        .map(({ binding }) => ({ binding, why: HELM_NOT_INSPECTED }));
       const verified = open.map(({ binding }) => binding).filter((binding) => seen.objects.has(binding));
       return { kind: 'ready', verified, unverified: [...unverified, ...charts], drift: seen.drift };
     }
-    const text = named(pending);
+    const text = formatList(pending);
     progress(text);
-    if (elapsed + PAUSE_MS >= bounds.timeoutMs) {
-      const failure = seen.failures.length > 0 ? { failure: named(seen.failures) } : {};
+    if (elapsed + POLL_INTERVAL_MS >= bounds.timeoutMs) {
+      const failure = seen.failures.length > 0 ? { failure: formatList(seen.failures) } : {};
       return { kind: 'waiting', for: text, ...failure };
     }
-    await pause(PAUSE_MS, signal);
+    await pause(POLL_INTERVAL_MS, signal);
   }
 }
 
-async function look(
+async function inspectClusters(
   { kube, signal }: Attempt,
   { uid, stale }: { uid: string; stale: readonly string[] },
   children: readonly { binding: string; kube: KubeClient }[],
-): Promise<Seen> {
-  const seen: Seen = { objects: new Set(), charts: new Set(), waiting: [], failures: [], drift: [] };
+): Promise<Observations> {
+  const seen: Observations = { objects: new Set(), charts: new Set(), waiting: [], failures: [], drift: [] };
   const { items } = await kube.list(
     { apiVersion: APPS, kind: 'Description' },
     { labelSelector: `${SUBSCRIPTION_UID}=${uid}`, signal },
@@ -121,7 +121,7 @@ async function look(
       .filter(({ metadata }) => metadata.namespace === namespace && metadata.deletionTimestamp === undefined)
       .filter(({ metadata }) => !stale.includes(`${namespace}/${metadata.name}`));
     if (descriptions.some(({ spec }) => isObject(spec) && spec.deployer === 'Helm')) seen.charts.add(binding);
-    const objects = descriptions.flatMap(objectsOf);
+    const objects = descriptions.flatMap(listDeployedObjects);
     if (objects.length > 0) seen.objects.add(binding);
     for (const deployed of objects) await inspect(child, deployed, binding, seen, signal);
   }
@@ -132,7 +132,7 @@ async function inspect(
   child: KubeClient,
   deployed: KubeObject,
   binding: string,
-  seen: Seen,
+  seen: Observations,
   signal: AbortSignal,
 ): Promise<void> {
   const { apiVersion = '', kind = '' } = deployed;
@@ -162,30 +162,30 @@ async function inspect(
     seen.waiting.push(`${what} is scaled to 0 but should have ${wanted} replicas`);
     return;
   }
-  const readiness = readinessOf({ ...live, apiVersion, kind });
+  const readiness = evaluateObjectReadiness({ ...live, apiVersion, kind });
   if (readiness.kind === 'failed') seen.failures.push(`${what}: ${readiness.why}`);
   if (readiness.kind === 'waiting') seen.waiting.push(`${what} is waiting for ${readiness.for}`);
-  const places = driftOf(deployed, live);
-  if (places.length > 0) seen.drift.push(`${what} differs from what was deployed in ${places.join(', ')}`);
+  const paths = findDriftedPaths(deployed, live);
+  if (paths.length > 0) seen.drift.push(`${what} differs from what was deployed in ${paths.join(', ')}`);
 }
 
 /**
  * Lists objects that still exist in a cluster although Clusternet reports them as removed. Returns undefined if the
  * cluster cannot be inspected. Ignores objects that another Description has deployed since.
  */
-export async function leftBehind(
+export async function findRemainingObjects(
   attempt: Attempt,
   cluster: ManagedCluster,
   keys: readonly ObjectKey[],
 ): Promise<string[] | undefined> {
   if (!isReachable(cluster)) return undefined;
-  const child = await openChild(attempt, cluster);
+  const child = await connectToChildCluster(attempt, cluster);
   if (!child.ok) return undefined;
   const left: string[] = [];
   for (const key of keys) {
     try {
       const live = await child.kube.get(key, { signal: attempt.signal });
-      if (live === undefined || (await isDeployedAnew(attempt, live))) continue;
+      if (live === undefined || (await isRedeployed(attempt, live))) continue;
       left.push(
         `${describeKey(key)}${live.metadata.deletionTimestamp === undefined ? '' : ' (being deleted)'}`,
       );
@@ -201,7 +201,7 @@ export async function leftBehind(
 /** Annotation on objects deployed by Clusternet. It names their Description as `namespace.name`. */
 const OWNED_BY = 'apps.clusternet.io/owned-by-description';
 
-async function isDeployedAnew({ kube, signal }: Attempt, live: KubeObject): Promise<boolean> {
+async function isRedeployed({ kube, signal }: Attempt, live: KubeObject): Promise<boolean> {
   const owner = live.metadata.annotations?.[OWNED_BY];
   // Clusternet did not deploy this object, so it was not expected to remove it.
   if (owner === undefined) return true;
@@ -222,7 +222,7 @@ function replicasOf({ kind, spec }: KubeObject): number | undefined {
   return typeof replicas === 'number' ? replicas : undefined;
 }
 
-function named(texts: readonly string[]): string {
+function formatList(texts: readonly string[]): string {
   const more = texts.length - MAX_NAMED;
   return `${texts.slice(0, MAX_NAMED).join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
 }

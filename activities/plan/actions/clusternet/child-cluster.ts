@@ -9,7 +9,7 @@ export interface MemberCluster {
 }
 
 /** The clients used to connect to a member cluster. */
-export interface Opener {
+export interface ChildClusterAccess {
   /**
    * Reads the child's token as the requesting identity. Being allowed to read the token is what authorizes the access.
    */
@@ -18,14 +18,14 @@ export interface Opener {
    * Management cluster client that calls the proxy. It must not impersonate, because a request can impersonate only one
    * user.
    */
-  home: KubeClient;
+  management: KubeClient;
   signal: AbortSignal;
   /** The identity of `kube`, for messages. */
   identity: string;
 }
 
 /** A client for a member cluster, or the reason why it is not accessible. */
-export type Child = { ok: true; kube: KubeClient } | { ok: false; why: string };
+export type ChildConnection = { ok: true; kube: KubeClient } | { ok: false; why: string };
 
 /** The Secret that holds Clusternet's deployer token, in each cluster's namespace. */
 const DEPLOYER_SECRET = 'child-cluster-deployer';
@@ -34,8 +34,11 @@ const PROXY_USER = 'clusternet';
 const TOKEN_EXTRA = 'clusternet-token';
 
 /** Connects to a member cluster through Clusternet's proxy in the parent cluster. */
-export async function openChild(opener: Opener, cluster: MemberCluster): Promise<Child> {
-  const { kube, home, signal, identity } = opener;
+export async function connectToChildCluster(
+  access: ChildClusterAccess,
+  cluster: MemberCluster,
+): Promise<ChildConnection> {
+  const { kube, management, signal, identity } = access;
   const namespace = cluster.metadata.namespace ?? '';
   const id = cluster.spec?.clusterId ?? '';
   if (!/^[0-9a-f-]{8,64}$/.test(id)) return { ok: false, why: 'the ManagedCluster has no clusterId' };
@@ -60,7 +63,7 @@ export async function openChild(opener: Opener, cluster: MemberCluster): Promise
     if (!/^[\x21-\x7e]+$/.test(token)) {
       return { ok: false, why: `Secret ${namespace}/${DEPLOYER_SECRET} contains no token` };
     }
-    const child = home.behind(`/apis/proxies.clusternet.io/v1alpha1/sockets/${id}/proxy/direct`, {
+    const child = management.behind(`/apis/proxies.clusternet.io/v1alpha1/sockets/${id}/proxy/direct`, {
       name: `member cluster ${namespace}/${cluster.metadata.name}`,
       as: { user: PROXY_USER, extra: { [TOKEN_EXTRA]: token } },
     });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { KubeObject } from '../../../../kube/object.js';
-import { readinessOf } from './child-readiness.js';
+import { evaluateObjectReadiness } from './child-readiness.js';
 
 const make =
   (apiVersion: string, kind: string) =>
@@ -50,7 +50,7 @@ describe('readiness', () => {
     ['a ConfigMap', make('v1', 'ConfigMap')({}, {})],
     ['a kind without conditions', custom({}, { observedGeneration: 2 })],
   ])('%s is ready', (_name, object) => {
-    expect(readinessOf(object)).toEqual({ kind: 'ready' });
+    expect(evaluateObjectReadiness(object)).toEqual({ kind: 'ready' });
   });
 
   it.each<[string, KubeObject, string]>([
@@ -99,7 +99,7 @@ describe('readiness', () => {
     ['a kind that is not Ready', custom({}, condition('Ready', 'False', 'Starting')), 'Starting'],
     ['a kind with a stale status', custom({}, { observedGeneration: 1 }), 'generation 2'],
   ])('waits for %s [S3.38]', (_name, object, text) => {
-    expect(readinessOf(object)).toEqual({ kind: 'waiting', for: expect.stringContaining(text) });
+    expect(evaluateObjectReadiness(object)).toEqual({ kind: 'waiting', for: expect.stringContaining(text) });
   });
 
   it.each<[string, KubeObject]>([
@@ -120,6 +120,6 @@ describe('readiness', () => {
       make('v1', 'PersistentVolumeClaim')({}, { phase: 'Lost' }),
     ],
   ])('%s has failed', (_name, object) => {
-    expect(readinessOf(object)).toMatchObject({ kind: 'failed' });
+    expect(evaluateObjectReadiness(object)).toMatchObject({ kind: 'failed' });
   });
 });

@@ -16,9 +16,9 @@ const failed = (why: string): ObjectReadiness => ({ kind: 'failed', why });
  * Applies Drover's readiness rule for the object's kind. A status from an older generation is ignored. An object of a
  * kind without a rule is ready if it exists, unless it has a Ready condition that is not True.
  */
-export function readinessOf(object: KubeObject): ObjectReadiness {
-  const spec = mapOf(object.spec);
-  const status = mapOf(object.status);
+export function evaluateObjectReadiness(object: KubeObject): ObjectReadiness {
+  const spec = asRecord(object.spec);
+  const status = asRecord(object.status);
   const generation = object.metadata.generation ?? 0;
   const observed = status.observedGeneration;
   const rule = RULES[`${groupOf(object)}/${object.kind ?? ''}`];
@@ -26,11 +26,11 @@ export function readinessOf(object: KubeObject): ObjectReadiness {
   if (isBehind || (rule?.observes === true && observed === undefined)) {
     return waiting(`its controller to observe generation ${generation}`);
   }
-  if (rule !== undefined) return rule.judge(spec, status);
+  if (rule !== undefined) return rule.evaluate(spec, status);
   const ready = conditionOf(status, 'Ready');
   return ready === undefined || ready.status === 'True'
     ? READY
-    : waiting(`condition Ready, which is ${String(ready.status)}${reasonOf(ready)}`);
+    : waiting(`condition Ready, which is ${String(ready.status)}${formatReason(ready)}`);
 }
 
 interface Rule {
@@ -39,88 +39,89 @@ interface Rule {
    * object yet.
    */
   observes?: boolean;
-  judge(spec: Record<string, unknown>, status: Record<string, unknown>): ObjectReadiness;
+  evaluate(spec: Record<string, unknown>, status: Record<string, unknown>): ObjectReadiness;
 }
 
 const RULES: Record<string, Rule | undefined> = {
   'apps/Deployment': {
     observes: true,
-    judge(spec, status) {
-      const wanted = numberOf(spec.replicas, 1);
+    evaluate(spec, status) {
+      const wanted = numberOr(spec.replicas, 1);
       const progressing = conditionOf(status, 'Progressing');
       if (progressing?.status === 'False' && progressing.reason === 'ProgressDeadlineExceeded') {
-        return failed(`its rollout is stuck${reasonOf(progressing)}`);
+        return failed(`its rollout is stuck${formatReason(progressing)}`);
       }
-      const updated = numberOf(status.updatedReplicas, 0);
+      const updated = numberOr(status.updatedReplicas, 0);
       if (updated < wanted) return waiting(`${updated} of ${wanted} replicas to be updated`);
-      const old = numberOf(status.replicas, 0) - updated;
+      const old = numberOr(status.replicas, 0) - updated;
       if (old > 0) return waiting(`${old} old replicas to terminate`);
-      return enough(status.availableReplicas, wanted, 'available');
+      return checkReplicaCount(status.availableReplicas, wanted, 'available');
     },
   },
   'apps/StatefulSet': {
     observes: true,
-    judge(spec, status) {
-      const wanted = numberOf(spec.replicas, 1);
-      const strategy = mapOf(spec.updateStrategy);
+    evaluate(spec, status) {
+      const wanted = numberOr(spec.replicas, 1);
+      const strategy = asRecord(spec.updateStrategy);
       if (strategy.type !== 'OnDelete') {
-        const partition = numberOf(mapOf(strategy.rollingUpdate).partition, 0);
+        const partition = numberOr(asRecord(strategy.rollingUpdate).partition, 0);
         const toUpdate = Math.max(0, wanted - partition);
-        const updated = numberOf(status.updatedReplicas, 0);
+        const updated = numberOr(status.updatedReplicas, 0);
         if (updated < toUpdate) return waiting(`${updated} of ${toUpdate} replicas to be updated`);
       }
-      return enough(status.readyReplicas, wanted, 'ready');
+      return checkReplicaCount(status.readyReplicas, wanted, 'ready');
     },
   },
   'apps/ReplicaSet': {
     observes: true,
-    judge: (spec, status) => enough(status.availableReplicas, numberOf(spec.replicas, 1), 'available'),
+    evaluate: (spec, status) =>
+      checkReplicaCount(status.availableReplicas, numberOr(spec.replicas, 1), 'available'),
   },
   'apps/DaemonSet': {
     observes: true,
-    judge(spec, status) {
-      const wanted = numberOf(status.desiredNumberScheduled, 0);
-      if (mapOf(spec.updateStrategy).type !== 'OnDelete') {
-        const updated = numberOf(status.updatedNumberScheduled, 0);
+    evaluate(spec, status) {
+      const wanted = numberOr(status.desiredNumberScheduled, 0);
+      if (asRecord(spec.updateStrategy).type !== 'OnDelete') {
+        const updated = numberOr(status.updatedNumberScheduled, 0);
         if (updated < wanted) return waiting(`${updated} of ${wanted} pods to be updated`);
       }
-      return enough(status.numberAvailable, wanted, 'available');
+      return checkReplicaCount(status.numberAvailable, wanted, 'available');
     },
   },
   'batch/Job': {
-    judge(spec, status) {
+    evaluate(spec, status) {
       const end = conditionOf(status, 'Failed');
-      if (end?.status === 'True') return failed(`it failed${reasonOf(end)}`);
+      if (end?.status === 'True') return failed(`it failed${formatReason(end)}`);
       if (conditionOf(status, 'Complete')?.status === 'True') return READY;
       return waiting(spec.suspend === true ? 'completion, but it is suspended' : 'completion');
     },
   },
   '/Pod': {
-    judge(_spec, status) {
+    evaluate(_spec, status) {
       if (status.phase === 'Succeeded') return READY;
       if (status.phase === 'Failed') return failed('it terminated in phase Failed');
       return conditionOf(status, 'Ready')?.status === 'True' ? READY : waiting('it to be Ready');
     },
   },
   '/Service': {
-    judge(spec, status) {
-      const ingress = mapOf(status.loadBalancer).ingress;
+    evaluate(spec, status) {
+      const ingress = asRecord(status.loadBalancer).ingress;
       const has = Array.isArray(ingress) && ingress.length > 0;
       return spec.type === 'LoadBalancer' && !has ? waiting('a load balancer address') : READY;
     },
   },
   '/PersistentVolumeClaim': {
     // Pending can be normal, because some storage classes wait for the first consumer.
-    judge: (_spec, status) => (status.phase === 'Lost' ? failed('its volume is lost') : READY),
+    evaluate: (_spec, status) => (status.phase === 'Lost' ? failed('its volume is lost') : READY),
   },
   'apiextensions.k8s.io/CustomResourceDefinition': {
-    judge: (_spec, status) =>
+    evaluate: (_spec, status) =>
       conditionOf(status, 'Established')?.status === 'True' ? READY : waiting('it to be established'),
   },
 };
 
-function enough(have: unknown, wanted: number, what: string): ObjectReadiness {
-  const count = numberOf(have, 0);
+function checkReplicaCount(have: unknown, wanted: number, what: string): ObjectReadiness {
+  const count = numberOr(have, 0);
   return count < wanted ? waiting(`${count} of ${wanted} replicas to be ${what}`) : READY;
 }
 
@@ -136,7 +137,7 @@ function conditionOf(status: Record<string, unknown>, type: string): ConditionLi
   return isObject(found) ? { status: found.status, reason: found.reason, message: found.message } : undefined;
 }
 
-function reasonOf({ reason, message }: ConditionLike): string {
+function formatReason({ reason, message }: ConditionLike): string {
   const parts = [reason, message].filter((part) => typeof part === 'string' && part !== '');
   return parts.length === 0 ? '' : ` (${parts.join(': ')})`;
 }
@@ -144,6 +145,6 @@ function reasonOf({ reason, message }: ConditionLike): string {
 const groupOf = ({ apiVersion = '' }: KubeObject): string =>
   apiVersion.includes('/') ? (apiVersion.split('/', 1)[0] ?? '') : '';
 
-const mapOf = (value: unknown): Record<string, unknown> => (isObject(value) ? value : {});
+const asRecord = (value: unknown): Record<string, unknown> => (isObject(value) ? value : {});
 
-const numberOf = (value: unknown, absent: number): number => (typeof value === 'number' ? value : absent);
+const numberOr = (value: unknown, absent: number): number => (typeof value === 'number' ? value : absent);

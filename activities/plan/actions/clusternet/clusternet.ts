@@ -28,13 +28,13 @@ export const bindingOf = (cluster: ManagedCluster): string =>
 export const isReachable = (cluster: ManagedCluster): boolean =>
   cluster.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
 
-export async function listClusters(kube: KubeClient, signal: AbortSignal): Promise<ManagedCluster[]> {
+export async function listManagedClusters(kube: KubeClient, signal: AbortSignal): Promise<ManagedCluster[]> {
   const list = await kube.list<ManagedCluster>({ apiVersion: CLUSTERS, kind: 'ManagedCluster' }, { signal });
   return list.items;
 }
 
 /** Returns a rejection if the cluster does not serve a Clusternet kind, otherwise undefined. */
-export async function missingKind(kube: KubeClient, kind: string): Promise<Refusal | undefined> {
+export async function checkClusternetKind(kube: KubeClient, kind: string): Promise<Refusal | undefined> {
   try {
     await kube.resolve(APPS, kind);
     return undefined;
@@ -48,7 +48,10 @@ export async function missingKind(kube: KubeClient, kind: string): Promise<Refus
 }
 
 /** Returns the bindings whose cluster is not Ready or is unknown to Clusternet. */
-export function outOfReach(bindings: readonly string[], clusters: readonly ManagedCluster[]): string[] {
+export function findUnreachableBindings(
+  bindings: readonly string[],
+  clusters: readonly ManagedCluster[],
+): string[] {
   const reachable = new Set(clusters.filter(isReachable).map(bindingOf));
   return bindings.filter((binding) => !reachable.has(binding));
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { KubeObject } from '../../../../kube/object.js';
-import { driftOf } from './drift.js';
+import { findDriftedPaths } from './drift.js';
 
 const object = (more: Record<string, unknown>, metadata: Record<string, unknown> = {}): KubeObject => ({
   apiVersion: 'v1',
@@ -13,7 +13,7 @@ describe('drift', () => {
   it('reports the paths that differ, without their values', () => {
     const deployed = object({ data: { mode: 'active', secret: 'x' }, spec: { list: [{ image: 'a:2' }] } });
     const live = object({ data: { mode: 'standby', secret: 'x' }, spec: { list: [{ image: 'a:1' }] } });
-    expect(driftOf(deployed, live)).toEqual(['data.mode', 'spec.list[0].image']);
+    expect(findDriftedPaths(deployed, live)).toEqual(['data.mode', 'spec.list[0].image']);
   });
 
   it.each<[string, Record<string, unknown>, Record<string, unknown>]>([
@@ -23,31 +23,35 @@ describe('drift', () => {
     ['empty values', { spec: { a: false, b: 0, c: '', d: {}, e: [], f: null } }, { spec: { d: { x: 1 } } }],
     ['status', { status: { phase: 'New' } }, { status: { phase: 'Done' } }],
   ])('ignores %s', (_name, deployed, live) => {
-    expect(driftOf(object(deployed), object(live))).toEqual([]);
+    expect(findDriftedPaths(object(deployed), object(live))).toEqual([]);
   });
 
   it('compares labels, not annotations', () => {
     const deployed = object({}, { labels: { app: 'web' }, annotations: { a: '1' } });
-    expect(driftOf(deployed, object({}, { labels: { app: 'web', more: 'x' } }))).toEqual([]);
-    expect(driftOf(deployed, object({}, { labels: { app: 'db' } }))).toEqual(['metadata.labels.app']);
+    expect(findDriftedPaths(deployed, object({}, { labels: { app: 'web', more: 'x' } }))).toEqual([]);
+    expect(findDriftedPaths(deployed, object({}, { labels: { app: 'db' } }))).toEqual([
+      'metadata.labels.app',
+    ]);
   });
 
   it('compares stringData of a Secret with its data', () => {
     const secret = (more: Record<string, unknown>): KubeObject => ({ ...object(more), kind: 'Secret' });
     const stored = { data: { key: Buffer.from('text').toString('base64') } };
-    expect(driftOf(secret({ stringData: { key: 'text' } }), secret(stored))).toEqual([]);
-    expect(driftOf(secret({ stringData: { key: 'other' } }), secret(stored))).toEqual(['data.key']);
+    expect(findDriftedPaths(secret({ stringData: { key: 'text' } }), secret(stored))).toEqual([]);
+    expect(findDriftedPaths(secret({ stringData: { key: 'other' } }), secret(stored))).toEqual(['data.key']);
   });
 
   it('detects a change from false or zero', () => {
     const live = object({ spec: { suspend: true, replicas: 2 } });
-    expect(driftOf(object({ spec: { suspend: false, replicas: 0 } }), live)).toEqual([
+    expect(findDriftedPaths(object({ spec: { suspend: false, replicas: 0 } }), live)).toEqual([
       'spec.suspend',
       'spec.replicas',
     ]);
   });
 
   it('detects a change in the length of a list', () => {
-    expect(driftOf(object({ spec: { l: [1] } }), object({ spec: { l: [1, 2] } }))).toEqual(['spec.l']);
+    expect(findDriftedPaths(object({ spec: { l: [1] } }), object({ spec: { l: [1, 2] } }))).toEqual([
+      'spec.l',
+    ]);
   });
 });

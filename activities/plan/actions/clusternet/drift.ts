@@ -2,7 +2,7 @@ import { isObject } from '../../../../api/core/json.js';
 import type { KubeObject } from '../../../../kube/object.js';
 
 /** Maximum number of drifted paths to report. */
-const MAX_PLACES = 5;
+const MAX_PATHS = 5;
 /** Top-level fields that the server manages or that are not deployed. */
 const IGNORED = new Set(['status', 'apiVersion', 'kind']);
 
@@ -11,10 +11,10 @@ const IGNORED = new Set(['status', 'apiVersion', 'kind']);
  * be secret. Only deployed fields are compared, so defaults and fields added by others are not drift, and absent equals
  * empty.
  */
-export function driftOf(deployed: KubeObject, live: KubeObject): string[] {
-  const places: string[] = [];
+export function findDriftedPaths(deployed: KubeObject, live: KubeObject): string[] {
+  const paths: string[] = [];
   const wanted: Record<string, unknown> = { ...deployed };
-  const has: Record<string, unknown> = { ...live };
+  const actual: Record<string, unknown> = { ...live };
   if (deployed.kind === 'Secret' && isObject(deployed.stringData)) {
     const encoded = Object.entries(deployed.stringData).map(([key, value]) => [
       key,
@@ -25,41 +25,40 @@ export function driftOf(deployed: KubeObject, live: KubeObject): string[] {
   }
   for (const [key, value] of Object.entries(wanted)) {
     if (IGNORED.has(key)) continue;
-    if (key === 'metadata')
-      compare(deployed.metadata.labels, live.metadata.labels, 'metadata.labels', places);
-    else compare(value, has[key], key, places);
+    if (key === 'metadata') compare(deployed.metadata.labels, live.metadata.labels, 'metadata.labels', paths);
+    else compare(value, actual[key], key, paths);
   }
-  return places.slice(0, MAX_PLACES);
+  return paths.slice(0, MAX_PATHS);
 }
 
-function compare(wanted: unknown, has: unknown, path: string, places: string[]): void {
-  if (places.length >= MAX_PLACES || saysNothing(wanted)) return;
+function compare(wanted: unknown, actual: unknown, path: string, paths: string[]): void {
+  if (paths.length >= MAX_PATHS || isEmptyValue(wanted)) return;
   // Typed objects omit fields that are zero or false.
-  if ((wanted === 0 || wanted === false) && has === undefined) return;
-  if (isObject(wanted) && isObject(has)) {
-    for (const [key, value] of Object.entries(wanted)) compare(value, has[key], `${path}.${key}`, places);
+  if ((wanted === 0 || wanted === false) && actual === undefined) return;
+  if (isObject(wanted) && isObject(actual)) {
+    for (const [key, value] of Object.entries(wanted)) compare(value, actual[key], `${path}.${key}`, paths);
     return;
   }
-  if (Array.isArray(wanted) && Array.isArray(has) && wanted.length === has.length) {
-    wanted.forEach((value, index) => compare(value, has[index], `${path}[${index}]`, places));
+  if (Array.isArray(wanted) && Array.isArray(actual) && wanted.length === actual.length) {
+    wanted.forEach((value, index) => compare(value, actual[index], `${path}[${index}]`, paths));
     return;
   }
-  if (!isSameScalar(wanted, has)) places.push(path);
+  if (!isSameScalar(wanted, actual)) paths.push(path);
 }
 
 /** Whether a value is empty or contains only empty values, and is therefore left to the defaults. */
-function saysNothing(value: unknown): boolean {
+function isEmptyValue(value: unknown): boolean {
   if (value === undefined || value === null || value === '') return true;
-  if (isObject(value)) return Object.values(value).every((one) => saysNothing(one));
+  if (isObject(value)) return Object.values(value).every((one) => isEmptyValue(one));
   return Array.isArray(value) && value.length === 0;
 }
 
-function isSameScalar(wanted: unknown, has: unknown): boolean {
+function isSameScalar(wanted: unknown, actual: unknown): boolean {
   const isScalar = (value: unknown): value is string | number | boolean =>
     typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
-  if (!isScalar(wanted) || !isScalar(has)) return false;
-  if (String(wanted) === String(has)) return true;
-  const [a, b] = [quantityOf(wanted), quantityOf(has)];
+  if (!isScalar(wanted) || !isScalar(actual)) return false;
+  if (String(wanted) === String(actual)) return true;
+  const [a, b] = [parseQuantity(wanted), parseQuantity(actual)];
   return a !== undefined && b !== undefined && Math.abs(a - b) <= Math.abs(a) * 1e-9;
 }
 
@@ -83,7 +82,7 @@ const SUFFIXES: Record<string, number> = {
 };
 
 /** Parses a Kubernetes quantity. The server normalizes them, so `1000m` is stored as `1`. */
-function quantityOf(value: string | number | boolean): number | undefined {
+function parseQuantity(value: string | number | boolean): number | undefined {
   const [, digits, suffix = ''] = /^([+-]?\d+(?:\.\d+)?)([a-zA-Z]{0,2})$/.exec(String(value)) ?? [];
   const factor = Object.hasOwn(SUFFIXES, suffix) ? SUFFIXES[suffix] : undefined;
   return digits === undefined || factor === undefined ? undefined : Number(digits) * factor;

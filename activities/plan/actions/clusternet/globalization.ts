@@ -1,7 +1,7 @@
 import { isObject } from '../../../../api/core/json.js';
 import { renderString } from '../../../../api/plan/template/render.js';
-import { listClusters } from './clusternet.js';
-import { globalizationSpec } from '../../../../api/plan/actions/clusternet-body.js';
+import { listManagedClusters } from './clusternet.js';
+import { renderGlobalizationSpec } from '../../../../api/plan/actions/clusternet-body.js';
 import { evaluateSelector } from '../../objects/label-selector.js';
 import type { ObjectHandlerOptions } from '../objects/object-action.js';
 import type { ObjectHandler } from '../objects/object-handler.js';
@@ -21,14 +21,14 @@ export function createGlobalizationHandler(options: Partial<ObjectHandlerOptions
         return {
           operation: block.operation,
           name: renderString(block.name, scope),
-          body: globalizationSpec(block, scope),
+          body: renderGlobalizationSpec(block, scope),
         };
       },
-      async doubts({ spec }, { kube, signal }) {
+      async findWarning({ spec }, { kube, signal }) {
         const affinity = isObject(spec) ? spec.clusterAffinity : undefined;
         if (affinity === undefined || affinity === null) return undefined;
         // Only a hint: an account may be allowed to write Globalizations without being allowed to list clusters.
-        const clusters = await listClusters(kube, signal).catch(() => undefined);
+        const clusters = await listManagedClusters(kube, signal).catch(() => undefined);
         const matches = clusters?.some(({ metadata }) => {
           const selection = evaluateSelector(affinity, metadata.labels ?? {});
           return selection.ok && selection.matches;

@@ -4,21 +4,27 @@ import { renderString } from '../../../../api/plan/template/render.js';
 import { keyOf } from '../../../../kube/client.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
-import { observe } from '../../objects/observe.js';
-import { APPS, missingKind } from './clusternet.js';
-import { helmChartSpec } from '../../../../api/plan/actions/clusternet-body.js';
+import { watchObjectsUntil } from '../../objects/observe.js';
+import { APPS, checkClusternetKind } from './clusternet.js';
+import { renderHelmChartSpec } from '../../../../api/plan/actions/clusternet-body.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { FINALIZER_WAIT_MS, isAutomaticUndo } from '../objects/object-action.js';
 import type { ObjectHandlerOptions } from '../objects/object-action.js';
-import type { Performed } from '../objects/object-perform.js';
-import { createObjectHandler, invalid, joined, oneReference, succeeded } from '../objects/object-handler.js';
+import type { PerformedTasks } from '../objects/object-perform.js';
+import {
+  createObjectHandler,
+  invalidSpecRefusal,
+  joinNotes,
+  singleReferenceOutputs,
+  succeededWithNotes,
+} from '../objects/object-handler.js';
 import type { ObjectHandler } from '../objects/object-handler.js';
-import type { ObjectPlan, Rendered } from '../objects/object-handler.js';
-import { lookUp } from '../../objects/objects.js';
-import { operationOf } from '../objects/operations.js';
+import type { ObjectPlan, RenderedPlan } from '../objects/object-handler.js';
+import { getObjectIfServed } from '../../objects/objects.js';
+import { renderObjectOperation } from '../objects/operations.js';
 
 /** Required fields of a complete HelmChart. */
-const NEEDED = ['repo', 'chart', 'targetNamespace'] as const;
+const REQUIRED_FIELDS = ['repo', 'chart', 'targetNamespace'] as const;
 /** An attempt stops this long before its deadline, so that it can still report what it was waiting for. */
 const MARGIN_MS = 1500;
 /** After a change to an existing chart, its phase is trusted only once the object has been unchanged for this long. */
@@ -39,7 +45,7 @@ interface Plan extends ObjectPlan {
 export function createHelmChartHandler(options: Partial<ObjectHandlerOptions> = {}): ObjectHandler {
   const bounds = { finalizerWaitMs: options.finalizerWaitMs ?? FINALIZER_WAIT_MS };
   const handler = createObjectHandler<Plan>(
-    { render, outputsOf: () => oneReference('helmChartRef'), conclude },
+    { render, outputsOf: () => singleReferenceOutputs('helmChartRef'), conclude },
     bounds,
   );
   return {
@@ -53,12 +59,12 @@ export function createHelmChartHandler(options: Partial<ObjectHandlerOptions> = 
       const plan = await render(attempt);
       const [task] = plan.ok ? plan.tasks : [];
       if (uid === undefined || task === undefined || task.operation === 'Delete') return settled;
-      const found = await lookUp(attempt.kube, keyOf(task.object), attempt.signal);
+      const found = await getObjectIfServed(attempt.kube, keyOf(task.object), attempt.signal);
       if (phaseOf(found) === 'Found') return settled;
       return {
         kind: 'failed',
         reason: 'NotReady',
-        message: `${describeKey(keyOf(task.object))} was written, but Clusternet has not found the chart${reasonOf(found)}`,
+        message: `${describeKey(keyOf(task.object))} was written, but Clusternet has not found the chart${formatReason(found)}`,
         effect: 'Done',
         ...(settled.outputs !== undefined && { outputs: settled.outputs }),
       };
@@ -66,24 +72,28 @@ export function createHelmChartHandler(options: Partial<ObjectHandlerOptions> = 
   };
 }
 
-async function render({ action, scope, kube, signal }: Attempt): Promise<Rendered<Plan>> {
+async function render({ action, scope, kube, signal }: Attempt): Promise<RenderedPlan<Plan>> {
   const block = action.helmChart;
   if (block === undefined) {
-    return invalid(`action "${action.name}" has no "helmChart" block; specify the HelmChart to change`);
+    return invalidSpecRefusal(
+      `action "${action.name}" has no "helmChart" block; specify the HelmChart to change`,
+    );
   }
-  const named = operationOf('HelmChart', block.operation, scope);
+  const named = renderObjectOperation('HelmChart', block.operation, scope);
   if (!named.ok) return named;
   const { operation } = named;
-  const body = helmChartSpec(block, scope);
+  const body = renderHelmChartSpec(block, scope);
   if (!body.ok) return body;
   const { spec } = body;
   if (operation === 'Create' || operation === 'Apply') {
-    const missing = NEEDED.find((field) => typeof spec[field] !== 'string' || spec[field] === '');
+    const missing = REQUIRED_FIELDS.find((field) => typeof spec[field] !== 'string' || spec[field] === '');
     if (missing !== undefined) {
-      return invalid(`spec.${missing} is missing; a HelmChart needs ${NEEDED.join(', ')}`);
+      return invalidSpecRefusal(
+        `spec.${missing} is missing; a HelmChart needs ${REQUIRED_FIELDS.join(', ')}`,
+      );
     }
   }
-  const missing = await missingKind(kube, 'HelmChart');
+  const missing = await checkClusternetKind(kube, 'HelmChart');
   if (missing !== undefined) return { ok: false, ...missing };
   const object: KubeObject = {
     apiVersion: APPS,
@@ -91,28 +101,28 @@ async function render({ action, scope, kube, signal }: Attempt): Promise<Rendere
     metadata: { name: renderString(block.name, scope), namespace: renderString(block.namespace, scope) },
     ...(operation !== 'Delete' && { spec }),
   };
-  const former = operation === 'Create' ? undefined : await lookUp(kube, keyOf(object), signal);
+  const former = operation === 'Create' ? undefined : await getObjectIfServed(kube, keyOf(object), signal);
   return { ok: true, tasks: [{ operation, object }], former };
 }
 
 async function conclude(
   { tasks: [task], former }: Plan,
-  performed: Performed,
+  performed: PerformedTasks,
   attempt: Attempt,
 ): Promise<AttemptResult> {
   const [effect] = performed.effects;
   if (task === undefined || effect === undefined || task.operation === 'Delete') {
-    return succeeded(performed, [performed.notes]);
+    return succeededWithNotes(performed, [performed.notes]);
   }
   if (attempt.action.waitReady !== true) {
-    const doubt =
+    const warning =
       phaseOf(effect.stored) === 'NotFound'
-        ? `Clusternet has not found the chart${reasonOf(effect.stored)}`
+        ? `Clusternet has not found the chart${formatReason(effect.stored)}`
         : undefined;
-    return succeeded(performed, [performed.notes, doubt]);
+    return succeededWithNotes(performed, [performed.notes, warning]);
   }
   const started = Date.now();
-  let seen: ChartSeen;
+  let seen: ChartObservation;
   try {
     seen = await awaitChart(attempt, keyOf(task.object), { uid: effect.reference.uid, former });
   } catch (error) {
@@ -128,7 +138,7 @@ async function conclude(
   const { outputs, notes } = performed;
   switch (seen.found) {
     case 'Found':
-      return succeeded(performed, [notes, 'Clusternet has found the chart']);
+      return succeededWithNotes(performed, [notes, 'Clusternet has found the chart']);
     case 'gone':
       return {
         kind: 'failed',
@@ -140,11 +150,11 @@ async function conclude(
     case 'NotFound':
     case undefined: {
       const waited = formatDuration(Date.now() - started);
-      const message = `${shown} was written, but after ${waited} Clusternet has not found the chart${reasonOf(seen.last)}`;
+      const message = `${shown} was written, but after ${waited} Clusternet has not found the chart${formatReason(seen.last)}`;
       return {
         kind: 'retry',
         reason: seen.found === undefined ? 'NotReady' : 'ChartNotFound',
-        message: joined([message, notes]) ?? '',
+        message: joinNotes([message, notes]) ?? '',
         outputs,
         round: 'Unclear',
         effect: 'Done',
@@ -154,7 +164,7 @@ async function conclude(
 }
 
 /** The chart status reported by Clusternet. */
-interface ChartSeen {
+interface ChartObservation {
   /** `gone`: the chart was deleted or recreated. Undefined: no result yet. */
   found: 'Found' | 'NotFound' | 'gone' | undefined;
   /** The last observed object. */
@@ -169,13 +179,13 @@ async function awaitChart(
   attempt: Attempt,
   key: ObjectKey,
   { uid, former }: { uid: string | undefined; former: KubeObject | undefined },
-): Promise<ChartSeen> {
+): Promise<ChartObservation> {
   const isFresh = former === undefined || former.metadata.uid !== uid;
   const started = Date.now();
   let last: KubeObject | undefined;
   let version = '';
   let since = started;
-  const found = await observe(
+  const found = await watchObjectsUntil(
     attempt.kube,
     { chart: key },
     ({ chart: [chart] }) => {
@@ -204,7 +214,7 @@ const statusOf = (chart: KubeObject | null | undefined): Record<string, unknown>
 
 const phaseOf = (chart: KubeObject | null | undefined): unknown => statusOf(chart).phase;
 
-function reasonOf(chart: KubeObject | null | undefined): string {
+function formatReason(chart: KubeObject | null | undefined): string {
   const { reason } = statusOf(chart);
   return typeof reason === 'string' && reason !== '' ? `: ${reason}` : '';
 }

@@ -1,6 +1,6 @@
 import { renderString } from '../../../../api/plan/template/render.js';
 import { CLUSTERS } from './clusternet.js';
-import { localizationSpec } from '../../../../api/plan/actions/clusternet-body.js';
+import { renderLocalizationSpec } from '../../../../api/plan/actions/clusternet-body.js';
 import type { ObjectHandlerOptions } from '../objects/object-action.js';
 import type { ObjectHandler } from '../objects/object-handler.js';
 import { createOverrideHandler } from './override-object.js';
@@ -20,10 +20,10 @@ export function createLocalizationHandler(options: Partial<ObjectHandlerOptions>
           operation: block.operation,
           name: renderString(block.name, scope),
           namespace: renderString(block.namespace, scope),
-          body: localizationSpec(block, scope),
+          body: renderLocalizationSpec(block, scope),
         };
       },
-      async doubts({ metadata: { namespace = '' } }, { kube }) {
+      async findWarning({ metadata: { namespace = '' } }, { kube }) {
         const clusters = await kube
           .list({ apiVersion: CLUSTERS, kind: 'ManagedCluster' }, { namespace, limit: 1 })
           // Only a hint: an account may be allowed to write Localizations without being allowed to list clusters.

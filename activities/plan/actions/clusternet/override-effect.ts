@@ -1,6 +1,6 @@
 import { isObject } from '../../../../api/core/json.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
-import { judgeOverride, needsTarget } from '../../../../api/plan/actions/override-effect.js';
+import { evaluateOverride, needsOverrideTarget } from '../../../../api/plan/actions/override-effect.js';
 import type { OverrideFault, OverrideObject } from '../../../../api/plan/actions/override-effect.js';
 import { KubeError } from '../../../../kube/error.js';
 import { readOverrideSources } from './override-sources.js';
@@ -13,7 +13,7 @@ export type OverrideEffect = { ok: true; notes: string[] } | ({ ok: false } & Re
  * Validates overrides against their feed's Manifest, after applying the overrides that precede them, and against other
  * overrides of the same kind and priority.
  */
-export async function judgeOverrides(
+export async function validateOverrideEffect(
   object: OverrideObject,
   { kube, signal }: Pick<Attempt, 'kube' | 'signal'>,
 ): Promise<OverrideEffect> {
@@ -21,17 +21,17 @@ export async function judgeOverrides(
   const feed = isObject(spec.feed) ? spec.feed : undefined;
   if (feed === undefined || feed.kind === 'HelmChart') return { ok: true, notes: [] };
   try {
-    const query = { kind, namespace, feed, target: needsTarget(spec) };
+    const query = { kind, namespace, feed, target: needsOverrideTarget(spec) };
     const sources = await readOverrideSources(kube, query, { signal });
-    const { notes, fault, doubts } = judgeOverride(object, sources);
+    const { notes, fault, doubts } = evaluateOverride(object, sources);
     const where = sources.target?.name ?? '';
     if (fault !== undefined) {
-      const message = `${told(fault)}; checked against ${where}: correct the path, or use op add`;
+      const message = `${describeFault(fault)}; checked against ${where}: correct the path, or use op add`;
       return { ok: false, reason: 'InvalidOverride', message };
     }
     return {
       ok: true,
-      notes: [...notes, ...doubts.map((doubt) => `${told(doubt)} ${where}: use op add to be safe`)],
+      notes: [...notes, ...doubts.map((doubt) => `${describeFault(doubt)} ${where}: use op add to be safe`)],
     };
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError)) throw error;
@@ -43,5 +43,5 @@ export async function judgeOverrides(
   }
 }
 
-const told = ({ override, name, operation, message }: OverrideFault): string =>
+const describeFault = ({ override, name, operation, message }: OverrideFault): string =>
   `overrides[${override}]${name === '' ? '' : ` "${name}"`}: operation ${operation + 1} ${message}`;

@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { localizationSpec, subscriptionSpec } from '../../../../api/plan/actions/clusternet-body.js';
+import {
+  renderLocalizationSpec,
+  renderSubscriptionSpec,
+} from '../../../../api/plan/actions/clusternet-body.js';
 import { checkOverrides } from './overrides.js';
 
 const scope = {
@@ -46,20 +49,22 @@ describe('checkOverrides', () => {
 describe('spec rendering', () => {
   it('renders override values structurally, so a parameter cannot inject a field', () => {
     const overrides = [{ name: 'o', type: 'MergePatch', value: '{"data": {"mode": "{{ .params.mode }}"}}' }];
-    const body = localizationSpec({ name: 'l', namespace: 'n', feed, overrides }, scope);
+    const body = renderLocalizationSpec({ name: 'l', namespace: 'n', feed, overrides }, scope);
     const value = body.ok ? (body.spec.overrides as { value: string }[])[0]?.value : undefined;
     expect(JSON.parse(value ?? '')).toEqual({ data: { mode: scope.params.mode } });
   });
   it('produces the same spec from the flat and the nested form [S1.2]', () => {
-    const flat = localizationSpec({ name: 'l', namespace: 'n', feed, priority: 7 }, scope);
-    expect(flat).toEqual(localizationSpec({ name: 'l', namespace: 'n', spec: { feed, priority: 7 } }, scope));
+    const flat = renderLocalizationSpec({ name: 'l', namespace: 'n', feed, priority: 7 }, scope);
+    expect(flat).toEqual(
+      renderLocalizationSpec({ name: 'l', namespace: 'n', spec: { feed, priority: 7 } }, scope),
+    );
     const spec = { feeds: [feed], subscribers: [{ clusterAffinity: {}, weight: 1 }] };
-    expect(subscriptionSpec({ name: 's', ...spec }, scope)).toEqual(
-      subscriptionSpec({ name: 's', spec }, scope),
+    expect(renderSubscriptionSpec({ name: 's', ...spec }, scope)).toEqual(
+      renderSubscriptionSpec({ name: 's', spec }, scope),
     );
   });
   it('rejects a mix of both forms', () => {
     const both = { name: 'l', namespace: 'n', feed, spec: {} };
-    expect(localizationSpec(both, scope)).toMatchObject({ ok: false, reason: 'InvalidSpec' });
+    expect(renderLocalizationSpec(both, scope)).toMatchObject({ ok: false, reason: 'InvalidSpec' });
   });
 });

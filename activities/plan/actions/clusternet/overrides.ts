@@ -22,7 +22,7 @@ export function checkOverrides(overrides: unknown, feedKind: string | undefined)
   if (overrides === undefined || overrides === null) return undefined;
   if (!Array.isArray(overrides)) return invalid('overrides is not a list');
   for (const [index, override] of (overrides as unknown[]).entries()) {
-    const problem = problemOf(override, feedKind);
+    const problem = findOverrideProblem(override, feedKind);
     if (problem === undefined) continue;
     const name = isObject(override) && typeof override.name === 'string' ? ` "${override.name}"` : '';
     return invalid(`overrides[${index}]${name}: ${problem}`);
@@ -30,7 +30,7 @@ export function checkOverrides(overrides: unknown, feedKind: string | undefined)
   return undefined;
 }
 
-function problemOf(override: unknown, feedKind: string | undefined): string | undefined {
+function findOverrideProblem(override: unknown, feedKind: string | undefined): string | undefined {
   if (!isObject(override)) return 'it is not a map with name, type and value';
   const { type, value } = override;
   const shape = typeof type === 'string' && Object.hasOwn(SHAPES, type) ? SHAPES[type] : undefined;

@@ -9,21 +9,28 @@ import type { Refusal } from '../../../../api/core/refusal.js';
 import { childSubscriptionName, labelValue } from '../../../../api/plan/naming.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { SubscriptionAction } from '../../../../api/plan/types.js';
-import { observe } from '../../objects/observe.js';
+import { watchObjectsUntil } from '../../objects/observe.js';
 import type { ClusterTarget, TargetsOutcome } from '../../../../workflows/plan/contract-tasks.js';
-import { APPS, bindingOf, CLUSTER_ID, CLUSTERS, listClusters, missingKind } from './clusternet.js';
+import {
+  APPS,
+  bindingOf,
+  CLUSTER_ID,
+  CLUSTERS,
+  listManagedClusters,
+  checkClusternetKind,
+} from './clusternet.js';
 import type { ManagedCluster } from './clusternet.js';
-import { subscriptionSpec } from '../../../../api/plan/actions/clusternet-body.js';
+import { renderSubscriptionSpec } from '../../../../api/plan/actions/clusternet-body.js';
 import type { Attempt, AttemptResult, Handler } from '../../attempt/handler.js';
 import type { ObjectHandler } from '../objects/object-handler.js';
-import { operationOf } from '../objects/operations.js';
-import { chooseTargets } from './subscription-targets.js';
+import { renderObjectOperation } from '../objects/operations.js';
+import { selectSubscriberClusters } from './subscription-targets.js';
 
 /** Maximum number of clusters per action. Each one adds an entry to status. */
 export const MAX_CLUSTERS = 200;
 
 /** Fields that schedule across clusters and have no meaning for a single one. */
-const FOR_SEVERAL = new Set([
+const MULTI_CLUSTER_FIELDS = new Set([
   'subscribers',
   'schedulingStrategy',
   'dividingScheduling',
@@ -31,25 +38,27 @@ const FOR_SEVERAL = new Set([
 ]);
 
 /** Adds per-cluster execution to a Subscription handler. */
-export function perCluster(handler: ObjectHandler): ObjectHandler & Required<Pick<Handler, 'targets'>> {
+export function withPerClusterMode(
+  handler: ObjectHandler,
+): ObjectHandler & Required<Pick<Handler, 'targets'>> {
   return {
     targets: findTargets,
-    run: (attempt) => (isPart(attempt) ? runPart(attempt, handler) : handler.run(attempt)),
-    capture: (attempt) => handler.capture(partOf(attempt)),
-    undo: (attempt) => handler.undo(partOf(attempt)),
-    settle: (attempt) => handler.settle(partOf(attempt)),
-    leftovers: (attempt) => handler.leftovers(partOf(attempt)),
-    writes: (attempt) => handler.writes(partOf(attempt)),
+    run: (attempt) => (isPerCluster(attempt) ? runForCluster(attempt, handler) : handler.run(attempt)),
+    capture: (attempt) => handler.capture(toClusterAttempt(attempt)),
+    undo: (attempt) => handler.undo(toClusterAttempt(attempt)),
+    settle: (attempt) => handler.settle(toClusterAttempt(attempt)),
+    leftovers: (attempt) => handler.leftovers(toClusterAttempt(attempt)),
+    writes: (attempt) => handler.writes(toClusterAttempt(attempt)),
   };
 }
 
-const isPart = ({ task }: Attempt): boolean => task.at.cluster !== undefined;
+const isPerCluster = ({ task }: Attempt): boolean => task.at.cluster !== undefined;
 
 /**
  * Derives the attempt for one cluster's Subscription. Placeholders are left in place so that they are rendered only
  * once.
  */
-function partOf(attempt: Attempt): Attempt {
+function toClusterAttempt(attempt: Attempt): Attempt {
   const { action, scope, task } = attempt;
   const { cluster } = task.at;
   const block = action.subscription;
@@ -61,7 +70,7 @@ function partOf(attempt: Attempt): Attempt {
     member: { subscription, cluster, clusterId },
     action: {
       ...action,
-      subscription: childOf(block, {
+      subscription: buildChildBlock(block, {
         name: childSubscriptionName(subscription, cluster),
         clusterId,
         operation: renderString(block.operation || 'Create', scope),
@@ -70,7 +79,7 @@ function partOf(attempt: Attempt): Attempt {
   };
 }
 
-function childOf(
+function buildChildBlock(
   block: SubscriptionAction,
   child: { name: string; clusterId: string; operation: string },
 ): SubscriptionAction {
@@ -80,7 +89,7 @@ function childOf(
     return { ...block, name: child.name };
   }
   const body = Object.entries(spec ?? flat).filter(
-    ([field, value]) => !FOR_SEVERAL.has(field) && value !== undefined,
+    ([field, value]) => !MULTI_CLUSTER_FIELDS.has(field) && value !== undefined,
   );
   const one = {
     subscribers: [{ clusterAffinity: { matchLabels: { [CLUSTER_ID]: child.clusterId } } }],
@@ -110,11 +119,11 @@ async function findTargets(attempt: Attempt): Promise<TargetsOutcome> {
       message: `action "${action.name}" has no "subscription" block; specify the Subscription to change`,
     });
   }
-  const named = operationOf('Subscription', block.operation, scope);
+  const named = renderObjectOperation('Subscription', block.operation, scope);
   if (!named.ok) return failed(named);
-  const body = subscriptionSpec(block, scope);
+  const body = renderSubscriptionSpec(block, scope);
   if (!body.ok) return failed(body);
-  const missing = await missingKind(kube, 'Subscription');
+  const missing = await checkClusternetKind(kube, 'Subscription');
   if (missing !== undefined) return failed(missing);
   const { subscribers } = body.spec;
   const isWritten = Array.isArray(subscribers) && subscribers.length > 0;
@@ -124,30 +133,30 @@ async function findTargets(attempt: Attempt): Promise<TargetsOutcome> {
     const clusters = await clustersOfChildren(attempt, name, namespace);
     return clusters.length === 0
       ? { kind: 'clusters', clusters, message: `no per-cluster Subscriptions exist for ${name}` }
-      : limited(clusters);
+      : toTargetsOutcome(clusters);
   }
-  const targets = chooseTargets(subscribers, await listClusters(kube, signal));
+  const targets = selectSubscriberClusters(subscribers, await listManagedClusters(kube, signal));
   if (!targets.ok) return failed(targets);
-  const odd = targets.matched.find(
+  const mislabeled = targets.matched.find(
     ({ metadata, spec }) => !spec?.clusterId || metadata.labels?.[CLUSTER_ID] !== spec.clusterId,
   );
-  if (odd !== undefined) {
+  if (mislabeled !== undefined) {
     return failed({
       reason: 'ClusterNotSelectable',
-      message: `ManagedCluster ${bindingOf(odd)} does not have its clusterId in the label ${CLUSTER_ID}, so a Subscription cannot select it alone; set the label to ${JSON.stringify(odd.spec?.clusterId ?? '')}`,
+      message: `ManagedCluster ${bindingOf(mislabeled)} does not have its clusterId in the label ${CLUSTER_ID}, so a Subscription cannot select it alone; set the label to ${JSON.stringify(mislabeled.spec?.clusterId ?? '')}`,
     });
   }
   const clusters = targets.matched.map((cluster) => ({
     cluster: bindingOf(cluster),
     clusterId: cluster.spec?.clusterId ?? '',
   }));
-  const outcome = limited(clusters);
+  const outcome = toTargetsOutcome(clusters);
   return outcome.kind === 'clusters' && targets.warning !== undefined
     ? { ...outcome, message: targets.warning }
     : outcome;
 }
 
-function limited(clusters: ClusterTarget[]): TargetsOutcome {
+function toTargetsOutcome(clusters: ClusterTarget[]): TargetsOutcome {
   if (clusters.length > MAX_CLUSTERS) {
     return {
       kind: 'failed',
@@ -179,39 +188,39 @@ async function clustersOfChildren(
 }
 
 /** Runs the action for one cluster. Stops waiting if the cluster is removed, because nothing will be deployed to it. */
-async function runPart(attempt: Attempt, handler: Handler): Promise<AttemptResult> {
-  const part = partOf(attempt);
+async function runForCluster(attempt: Attempt, handler: Handler): Promise<AttemptResult> {
+  const part = toClusterAttempt(attempt);
   const operation = renderString(attempt.action.subscription?.operation || 'Create', attempt.scope);
   if (operation === 'Delete') return handler.run(part);
   const { kube, task } = attempt;
   const [namespace = '', name = ''] = (task.at.cluster ?? '').split('/');
   const key = { apiVersion: CLUSTERS, kind: 'ManagedCluster', namespace, name };
-  const isThere = (cluster: unknown): boolean =>
+  const clusterExists = (cluster: unknown): boolean =>
     isObject(cluster) && isObject(cluster.spec) && cluster.spec.clusterId === task.clusterId;
   const gone = {
     kind: 'failed',
     reason: 'ClusterGone',
     message: `ManagedCluster ${namespace}/${name} with clusterId ${task.clusterId ?? ''} no longer exists; start another run to include a cluster that joins later`,
   } as const;
-  if (!isThere(await kube.get<ManagedCluster>(key, { signal: attempt.signal }))) {
+  if (!clusterExists(await kube.get<ManagedCluster>(key, { signal: attempt.signal }))) {
     return { ...gone, effect: 'None' };
   }
   // Uses explicit controllers because Node 20 may garbage-collect `AbortSignal.any` signals before they fire.
   const lost = new AbortController();
-  const over = new AbortController();
+  const finished = new AbortController();
   const stop = (): void => {
     lost.abort(attempt.signal.reason);
-    over.abort(attempt.signal.reason);
+    finished.abort(attempt.signal.reason);
   };
   if (attempt.signal.aborted) stop();
   else attempt.signal.addEventListener('abort', stop, { once: true });
   let isGone = false;
-  const watch = observe(
+  const watch = watchObjectsUntil(
     kube,
     { cluster: key },
-    ({ cluster: [cluster] }) => (isThere(cluster) ? undefined : true),
+    ({ cluster: [cluster] }) => (clusterExists(cluster) ? undefined : true),
     {
-      signal: over.signal,
+      signal: finished.signal,
       timeoutMs: Math.max(0, attempt.deadline - Date.now()),
     },
   ).then(
@@ -235,7 +244,7 @@ async function runPart(attempt: Attempt, handler: Handler): Promise<AttemptResul
     return { ...gone, effect: 'Unknown' };
   } finally {
     attempt.signal.removeEventListener('abort', stop);
-    over.abort();
+    finished.abort();
     await watch;
   }
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { KubeObject } from '../../../../kube/object.js';
-import { judge } from './subscription-ready.js';
+import { evaluateSubscriptionReadiness } from './subscription-ready.js';
 import type { SubscriptionState } from './subscription-ready.js';
 
 const feed = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', namespace: 'app', name });
@@ -26,19 +26,23 @@ const state = (changes: Partial<SubscriptionState> = {}): SubscriptionState => (
 });
 const before = { generation: 1, specHash: 1 };
 const waitsFor = (changes: Partial<SubscriptionState>): unknown => {
-  const found = judge(state(changes), before);
+  const found = evaluateSubscriptionReadiness(state(changes), before);
   return found.kind === 'waiting' ? found.for : found.kind;
 };
 
 describe('Subscription readiness', () => {
   it('is ready when the Bases and Descriptions match the spec', () => {
-    expect(judge(state(), before)).toEqual({ kind: 'ready', bindings: ['ns-a/a'], stale: [] });
+    expect(evaluateSubscriptionReadiness(state(), before)).toEqual({
+      kind: 'ready',
+      bindings: ['ns-a/a'],
+      stale: [],
+    });
   });
   it('waits for the scheduler to observe the new spec', () => {
     const old = { subscription: subscription([feed('x')], { specHash: 1 }) };
     expect(waitsFor(old)).toBe('Clusternet to schedule the new spec');
-    expect(judge(state(old), { generation: 2, specHash: 1 }).kind).toBe('ready');
-    expect(judge(state(old), undefined).kind).toBe('ready');
+    expect(evaluateSubscriptionReadiness(state(old), { generation: 2, specHash: 1 }).kind).toBe('ready');
+    expect(evaluateSubscriptionReadiness(state(old), undefined).kind).toBe('ready');
   });
   it('waits for bindings, and for removal from clusters that are no longer bound', () => {
     expect(waitsFor({ subscription: subscription([], { bindingClusters: [] }) })).toContain('bind clusters');
@@ -51,7 +55,7 @@ describe('Subscription readiness', () => {
     const bases = [inA('b', { spec: { feeds: [feed('y'), feed('x')] } })];
     expect(waitsFor({ ...both, bases })).toContain('does not contain ConfigMap y yet');
     const descriptions = [inA('d', { spec: { raw: [raw('x'), raw('y')] }, status: { phase: 'Success' } })];
-    expect(judge(state({ ...both, bases, descriptions }), before).kind).toBe('ready');
+    expect(evaluateSubscriptionReadiness(state({ ...both, bases, descriptions }), before).kind).toBe('ready');
   });
   it('uses the Base that matches the spec, and reports the Descriptions of the others as stale', () => {
     const of = (base: string, feeds: string[]): KubeObject => {
@@ -70,7 +74,7 @@ describe('Subscription readiness', () => {
       bases: [base('one', ['x']), base('two', ['y'])],
       descriptions: [of('one', ['x']), of('two', ['y'])],
     };
-    expect(judge(state(two), before)).toEqual({
+    expect(evaluateSubscriptionReadiness(state(two), before)).toEqual({
       kind: 'ready',
       bindings: ['ns-a/a'],
       stale: ['ns-a/one-generic'],
@@ -89,13 +93,16 @@ describe('Subscription readiness', () => {
       inA('d', { spec: { charts: [{ name: 'c', namespace: 'app' }] }, status: { phase: 'Success' } }),
     ];
     const bases = [inA('b', { spec: { feeds: [chart] } })];
-    expect(judge(state({ subscription: subscription([chart], {}), bases, descriptions }), before).kind).toBe(
-      'ready',
-    );
+    expect(
+      evaluateSubscriptionReadiness(
+        state({ subscription: subscription([chart], {}), bases, descriptions }),
+        before,
+      ).kind,
+    ).toBe('ready');
   });
   it('reports a failure with its reason, and a cluster that is not Ready', () => {
     const failed = [inA('d', { spec: { raw: [raw('x')] }, status: { phase: 'Failure', reason: 'quota' } })];
-    expect(judge(state({ descriptions: failed }), before)).toMatchObject({
+    expect(evaluateSubscriptionReadiness(state({ descriptions: failed }), before)).toMatchObject({
       kind: 'waiting',
       failure: 'ns-a/a: deployment failed: quota',
     });
@@ -107,8 +114,8 @@ describe('Subscription readiness', () => {
   });
   it('stops waiting when the Subscription is deleted or terminating', () => {
     expect(waitsFor({ subscription: undefined })).toBe('gone');
-    const going = subscription([], {});
-    going.metadata.deletionTimestamp = '2026-01-01T00:00:00Z';
-    expect(waitsFor({ subscription: going })).toBe('gone');
+    const terminating = subscription([], {});
+    terminating.metadata.deletionTimestamp = '2026-01-01T00:00:00Z';
+    expect(waitsFor({ subscription: terminating })).toBe('gone');
   });
 });

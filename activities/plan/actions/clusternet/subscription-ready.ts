@@ -5,7 +5,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../../api/core/json.js';
-import { observe } from '../../objects/observe.js';
+import { watchObjectsUntil } from '../../objects/observe.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { APPS, bindingOf, CLUSTERS, isReachable, ORIGIN_UID, SUBSCRIPTION_UID } from './clusternet.js';
 import type { ManagedCluster } from './clusternet.js';
@@ -20,19 +20,19 @@ export interface SubscriptionState {
 }
 
 /** The Subscription's state before the write. */
-export interface Before {
+export interface SubscriptionBeforeWrite {
   generation: number | undefined;
   specHash: unknown;
 }
 
-export type Readiness =
+export type SubscriptionReadiness =
   /** `stale` lists Descriptions, as `namespace/name`, that no longer track the Subscription. */
   | { kind: 'ready'; bindings: string[]; stale: string[] }
   | { kind: 'waiting'; for: string; failure?: string }
   | { kind: 'gone' };
 
-export type Waited =
-  | Extract<Readiness, { kind: 'ready' }>
+export type SubscriptionWaitResult =
+  | Extract<SubscriptionReadiness, { kind: 'ready' }>
   /** The Subscription was deleted or recreated. */
   | { kind: 'gone' }
   /** The wait timed out. */
@@ -47,18 +47,18 @@ const RECHECK_MS = 500;
  *
  * @param before the state before the write; undefined for a new Subscription, where nothing can be stale
  */
-export async function waitUntilReady(
+export async function waitForSubscriptionApplied(
   attempt: Attempt,
   subscription: { name: string; namespace: string; uid: string },
-  before: Before | undefined,
+  before: SubscriptionBeforeWrite | undefined,
   options: { timeoutMs: number; progress?: (waitingFor: string) => void },
-): Promise<Waited> {
+): Promise<SubscriptionWaitResult> {
   const { name, namespace, uid } = subscription;
   const labelSelector = `${SUBSCRIPTION_UID}=${uid}`;
-  let last: Waited = { kind: 'waiting', for: 'the first response from the API server' };
+  let last: SubscriptionWaitResult = { kind: 'waiting', for: 'the first response from the API server' };
   let seen = '';
   let quietSince = Date.now();
-  const found = await observe(
+  const found = await watchObjectsUntil(
     attempt.kube,
     {
       subscription: { apiVersion: APPS, kind: 'Subscription', namespace, name },
@@ -66,8 +66,8 @@ export async function waitUntilReady(
       descriptions: { apiVersion: APPS, kind: 'Description', labelSelector },
       clusters: { apiVersion: CLUSTERS, kind: 'ManagedCluster' },
     },
-    (state): Waited | undefined => {
-      const found = judge(
+    (state): SubscriptionWaitResult | undefined => {
+      const found = evaluateSubscriptionReadiness(
         {
           subscription: state.subscription.find((one) => one.metadata.uid === uid),
           bases: state.bases,
@@ -97,7 +97,10 @@ export async function waitUntilReady(
 }
 
 /** Evaluates one snapshot of the watched objects. */
-export function judge(state: SubscriptionState, before: Before | undefined): Readiness {
+export function evaluateSubscriptionReadiness(
+  state: SubscriptionState,
+  before: SubscriptionBeforeWrite | undefined,
+): SubscriptionReadiness {
   const { subscription } = state;
   if (subscription === undefined) return { kind: 'gone' };
   if (subscription.metadata.deletionTimestamp !== undefined) return { kind: 'gone' };
@@ -120,7 +123,7 @@ export function judge(state: SubscriptionState, before: Before | undefined): Rea
   const failures: string[] = [];
   const stale: string[] = [];
   for (const binding of bindings) {
-    const result = judgeBinding(binding, spec, state);
+    const result = evaluateBinding(binding, spec, state);
     if ('stale' in result) stale.push(...result.stale);
     else if ('failure' in result) failures.push(`${binding}: ${result.failure}`);
     else waiting.push(`${binding}: ${result.waiting}`);
@@ -134,7 +137,7 @@ export function judge(state: SubscriptionState, before: Before | undefined): Rea
   };
 }
 
-function judgeBinding(
+function evaluateBinding(
   binding: string,
   spec: Record<string, unknown>,
   state: SubscriptionState,
@@ -151,14 +154,14 @@ function judgeBinding(
     isDeepStrictEqual(feedsOf(isObject(base.spec) ? base.spec : {}), feeds);
   if (!bases.some(isCurrent)) return { waiting: 'its Base does not have the current feeds yet' };
   const left = new Set(bases.filter((base) => !isCurrent(base)).map(({ metadata }) => metadata.uid));
-  const isLeft = ({ metadata }: KubeObject): boolean => {
+  const isStale = ({ metadata }: KubeObject): boolean => {
     const origin = metadata.labels?.[ORIGIN_UID];
     return origin !== undefined && left.has(origin);
   };
   const all = state.descriptions.filter(inCluster);
-  const descriptions = all.filter((description) => !isLeft(description));
+  const descriptions = all.filter((description) => !isStale(description));
   if (descriptions.length === 0) return { waiting: 'no Description yet' };
-  const missing = feeds.find((feed) => !descriptions.some((description) => holds(description, feed)));
+  const missing = feeds.find((feed) => !descriptions.some((description) => deploysFeed(description, feed)));
   if (missing !== undefined) {
     return { waiting: `its Description does not contain ${missing.kind} ${missing.name} yet` };
   }
@@ -174,7 +177,7 @@ function judgeBinding(
       waiting: `Description ${description.metadata.name} is ${textOf(status.phase) || 'new'}${lost}`,
     };
   }
-  return { stale: all.filter(isLeft).map(({ metadata }) => `${namespace}/${metadata.name}`) };
+  return { stale: all.filter(isStale).map(({ metadata }) => `${namespace}/${metadata.name}`) };
 }
 
 interface Feed {
@@ -198,14 +201,14 @@ function feedsOf(spec: Record<string, unknown>): Feed[] {
 }
 
 /** The raw objects that a Description deploys. Empty for Helm charts. */
-export function objectsOf(description: KubeObject): KubeObject[] {
+export function listDeployedObjects(description: KubeObject): KubeObject[] {
   const spec = isObject(description.spec) ? description.spec : {};
   if (spec.deployer === 'Helm' || !Array.isArray(spec.raw)) return [];
   return (spec.raw as unknown[]).map(decode).filter(isKubeObject);
 }
 
 /** Whether a Description deploys a feed, either as a chart or as a raw object. */
-function holds(description: KubeObject, feed: Feed): boolean {
+function deploysFeed(description: KubeObject, feed: Feed): boolean {
   const spec = isObject(description.spec) ? description.spec : {};
   const charts = Array.isArray(spec.charts) ? (spec.charts as unknown[]) : [];
   if (feed.kind === 'HelmChart') {
@@ -240,7 +243,7 @@ const isKubeObject = (value: unknown): value is KubeObject =>
   isObject(value.metadata) &&
   typeof value.metadata.name === 'string';
 
-const isChangedSince = (subscription: KubeObject, before: Before): boolean =>
+const isChangedSince = (subscription: KubeObject, before: SubscriptionBeforeWrite): boolean =>
   before.generation !== subscription.metadata.generation;
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');

@@ -5,11 +5,18 @@
 import { isObject } from '../../../../api/core/json.js';
 import { KubeError } from '../../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
-import { leftBehind } from './child-check.js';
-import { APPS, bindingOf, isReachable, listClusters, outOfReach, SUBSCRIPTION_UID } from './clusternet.js';
+import { findRemainingObjects } from './child-check.js';
+import {
+  APPS,
+  bindingOf,
+  isReachable,
+  listManagedClusters,
+  findUnreachableBindings,
+  SUBSCRIPTION_UID,
+} from './clusternet.js';
 import type { ManagedCluster } from './clusternet.js';
 import type { Attempt } from '../../attempt/handler.js';
-import { chosenBy } from './subscription-targets.js';
+import { listSelectedClusters } from './subscription-targets.js';
 
 /** Clusters in which workloads may still be running, and why. */
 export interface UnconfirmedStops {
@@ -19,12 +26,12 @@ export interface UnconfirmedStops {
 }
 
 /** Maximum wait for objects to disappear from a cluster that can be inspected. */
-const LOOK_MS = 10_000;
-const PAUSE_MS = 500;
+const REMOVAL_WAIT_MS = 10_000;
+const POLL_INTERVAL_MS = 500;
 const MARGIN_MS = 1500;
 const MAX_LEFT = 5;
 
-export interface Removal {
+export interface SubscriptionRemoval {
   /** Clusters that the Subscription was removed from, as `namespace/name`. */
   bindings: readonly string[];
   /** Clusters that it still selects, whether or not they are currently bound. */
@@ -43,39 +50,39 @@ export interface Removal {
  */
 export async function findUnconfirmedStops(
   attempt: Attempt,
-  { bindings, kept, former }: Removal,
-  look: boolean,
+  { bindings, kept, former }: SubscriptionRemoval,
+  inspect: boolean,
 ): Promise<UnconfirmedStops | undefined> {
   let clusters: ManagedCluster[];
   try {
-    clusters = await listClusters(attempt.kube, attempt.signal);
+    clusters = await listManagedClusters(attempt.kube, attempt.signal);
   } catch (error) {
     if (attempt.signal.aborted || !(error instanceof KubeError)) throw error;
     if (bindings.length === 0) return undefined;
     const message = `StopUnconfirmed: cannot confirm that the workloads in ${bindings.join(', ')} have stopped (${error.message})`;
     return { clusters: [...bindings], message };
   }
-  const abandoned = chosenBy(former, clusters)
+  const abandoned = listSelectedClusters(former, clusters)
     .filter((cluster) => !isReachable(cluster))
     .map(bindingOf)
     .filter((binding) => !kept.includes(binding) && !bindings.includes(binding));
-  const lost = [...outOfReach(bindings, clusters), ...abandoned];
+  const lost = [...findUnreachableBindings(bindings, clusters), ...abandoned];
   const texts: string[] = [];
   if (lost.length > 0) {
     texts.push(
       `${lost.join(', ')} ${lost.length === 1 ? 'is' : 'are'} unreachable, so the workloads there may still be running`,
     );
   }
-  const still: string[] = [];
+  const notStopped: string[] = [];
   const keys = feedKeys(former);
-  if (look) {
+  if (inspect) {
     const reached = clusters.filter(
       (one) => bindings.includes(bindingOf(one)) && !lost.includes(bindingOf(one)),
     );
     for (const cluster of reached) {
       const { left, pending } = await waitUntilStopped(attempt, cluster, keys, former?.metadata.uid);
       if (left.length === 0 && pending === undefined) continue;
-      still.push(bindingOf(cluster));
+      notStopped.push(bindingOf(cluster));
       const shown = `still has ${left.slice(0, MAX_LEFT).join(', ')}${left.length > MAX_LEFT ? ', …' : ''}`;
       const open = `is not responding to Clusternet, which has not yet removed the workloads there (Description ${pending ?? ''})`;
       texts.push(`${bindingOf(cluster)} ${left.length > 0 ? shown : open}`);
@@ -83,7 +90,7 @@ export async function findUnconfirmedStops(
   }
   if (texts.length === 0) return undefined;
   return {
-    clusters: [...lost, ...still],
+    clusters: [...lost, ...notStopped],
     message: `StopUnconfirmed: ${texts.join('; ')}; make sure that they have stopped before starting a replacement`,
   };
 }
@@ -101,15 +108,17 @@ async function waitUntilStopped(
   keys: readonly ObjectKey[],
   uid: string | undefined,
 ): Promise<Remains> {
-  const end = Math.min(Date.now() + LOOK_MS, attempt.deadline - MARGIN_MS);
+  const end = Math.min(Date.now() + REMOVAL_WAIT_MS, attempt.deadline - MARGIN_MS);
   for (;;) {
     // While a Description remains, the removal is unconfirmed regardless of the cluster's state.
     const pending = uid === undefined ? undefined : await pendingRemoval(attempt, cluster, uid);
     const left =
-      pending !== undefined || keys.length === 0 ? [] : ((await leftBehind(attempt, cluster, keys)) ?? []);
+      pending !== undefined || keys.length === 0
+        ? []
+        : ((await findRemainingObjects(attempt, cluster, keys)) ?? []);
     const isGone = left.length === 0 && pending === undefined;
-    if (isGone || Date.now() + PAUSE_MS >= end) return { left, pending };
-    await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+    if (isGone || Date.now() + POLL_INTERVAL_MS >= end) return { left, pending };
+    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
     attempt.signal.throwIfAborted();
   }
 }

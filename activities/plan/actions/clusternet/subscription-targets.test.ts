@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ManagedCluster } from './clusternet.js';
-import { outOfReach } from './clusternet.js';
-import { chooseTargets } from './subscription-targets.js';
+import { findUnreachableBindings } from './clusternet.js';
+import { selectSubscriberClusters } from './subscription-targets.js';
 
 const cluster = (site: string, ready = 'True'): ManagedCluster => ({
   metadata: { name: `site-${site}`, namespace: `ns-${site}`, labels: { site } },
@@ -10,22 +10,28 @@ const cluster = (site: string, ready = 'True'): ManagedCluster => ({
 const clusters = [cluster('a'), cluster('b', 'Unknown')];
 const to = (site: string) => ({ clusterAffinity: { matchLabels: { site } } });
 
-describe('chooseTargets', () => {
+describe('selectSubscriberClusters', () => {
   it('combines the matches of all subscribers and warns about subscribers that match nothing', () => {
-    const targets = chooseTargets([to('a'), to('z')], clusters);
+    const targets = selectSubscriberClusters([to('a'), to('z')], clusters);
     expect(targets).toMatchObject({ ok: true, matched: [clusters[0]] });
     expect(targets).toHaveProperty('warning', 'no ManagedCluster matches subscribers[1]');
   });
   it('treats an empty affinity as all clusters', () => {
-    expect(chooseTargets([{ clusterAffinity: {} }], clusters)).toEqual({ ok: true, matched: clusters });
+    expect(selectSubscriberClusters([{ clusterAffinity: {} }], clusters)).toEqual({
+      ok: true,
+      matched: clusters,
+    });
   });
   it('rejects subscribers that match no cluster, and lists the known clusters', () => {
-    expect(chooseTargets([to('z')], clusters)).toMatchObject({ ok: false, reason: 'NoMatchingCluster' });
-    expect(chooseTargets([to('z')], clusters)).toHaveProperty(
+    expect(selectSubscriberClusters([to('z')], clusters)).toMatchObject({
+      ok: false,
+      reason: 'NoMatchingCluster',
+    });
+    expect(selectSubscriberClusters([to('z')], clusters)).toHaveProperty(
       'message',
       expect.stringContaining('ns-a/site-a'),
     );
-    expect(chooseTargets([{ clusterAffinity: {} }], [])).toMatchObject({
+    expect(selectSubscriberClusters([{ clusterAffinity: {} }], [])).toMatchObject({
       ok: false,
       reason: 'NoMatchingCluster',
     });
@@ -37,11 +43,17 @@ describe('chooseTargets', () => {
     [[{ clusterAffinity: null }]],
     [[{ clusterAffinity: { matchLabels: [] } }]],
   ])('rejects %j', (subscribers) => {
-    expect(chooseTargets(subscribers, clusters)).toMatchObject({ ok: false, reason: 'InvalidSpec' });
+    expect(selectSubscriberClusters(subscribers, clusters)).toMatchObject({
+      ok: false,
+      reason: 'InvalidSpec',
+    });
   });
   it('detects an invalid selector even when there are no clusters', () => {
     expect(
-      chooseTargets([{ clusterAffinity: { matchExpressions: [{ key: 'a', operator: '?' }] } }], []),
+      selectSubscriberClusters(
+        [{ clusterAffinity: { matchExpressions: [{ key: 'a', operator: '?' }] } }],
+        [],
+      ),
     ).toMatchObject({
       reason: 'InvalidSpec',
     });
@@ -50,8 +62,8 @@ describe('chooseTargets', () => {
 
 describe('unreachable clusters', () => {
   it('lists clusters that are not Ready or are unknown', () => {
-    expect(outOfReach(['ns-a/site-a'], clusters)).toEqual([]);
-    expect(outOfReach(['ns-a/site-a', 'ns-b/site-b', 'ns-c/gone'], clusters)).toEqual([
+    expect(findUnreachableBindings(['ns-a/site-a'], clusters)).toEqual([]);
+    expect(findUnreachableBindings(['ns-a/site-a', 'ns-b/site-b', 'ns-c/gone'], clusters)).toEqual([
       'ns-b/site-b',
       'ns-c/gone',
     ]);

@@ -6,13 +6,18 @@ import type { ManagedCluster } from './clusternet.js';
 import { evaluateSelector } from '../../objects/label-selector.js';
 
 /** The clusters that the subscribers select, or why the subscribers are rejected. */
-export type Targets = { ok: true; matched: ManagedCluster[]; warning?: string } | ({ ok: false } & Refusal);
+export type SubscriberTargets =
+  | { ok: true; matched: ManagedCluster[]; warning?: string }
+  | ({ ok: false } & Refusal);
 
 /**
  * Finds the clusters that the subscribers select. Rejects subscribers that match no known cluster, because Clusternet
  * also acts on an empty match and would remove the feeds from every cluster (S3.39).
  */
-export function chooseTargets(subscribers: unknown, clusters: readonly ManagedCluster[]): Targets {
+export function selectSubscriberClusters(
+  subscribers: unknown,
+  clusters: readonly ManagedCluster[],
+): SubscriberTargets {
   if (!Array.isArray(subscribers) || subscribers.length === 0) {
     return refuse('subscribers is empty; select the clusters with a clusterAffinity');
   }
@@ -62,7 +67,7 @@ export function chooseTargets(subscribers: unknown, clusters: readonly ManagedCl
  * @param bound the clusters that the Subscription is currently bound to, as `namespace/name`
  * @returns undefined if nothing is stopped, or if a Ready cluster takes over
  */
-export function strandedBy(
+export function checkWorkloadsStranded(
   matched: readonly ManagedCluster[],
   bound: readonly string[],
   clusters: readonly ManagedCluster[],
@@ -74,12 +79,12 @@ export function strandedBy(
 }
 
 /** The clusters that a Subscription's subscribers select, whether or not they are Ready. */
-export function chosenBy(
+export function listSelectedClusters(
   subscription: KubeObject | undefined,
   clusters: readonly ManagedCluster[],
 ): ManagedCluster[] {
   const spec = isObject(subscription?.spec) ? subscription.spec : {};
-  const targets = chooseTargets(spec.subscribers, clusters);
+  const targets = selectSubscriberClusters(spec.subscribers, clusters);
   return targets.ok ? targets.matched : [];
 }
 

@@ -3,17 +3,17 @@ import { formatDuration } from '../../../../api/core/duration.js';
 import { KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
-import { checkChildren } from './child-check.js';
+import { checkChildClusters } from './child-check.js';
 import { APPS, SUBSCRIPTION_UID } from './clusternet.js';
 import type { Attempt } from '../../attempt/handler.js';
-import { waitUntilReady } from './subscription-ready.js';
-import type { Before } from './subscription-ready.js';
+import { waitForSubscriptionApplied } from './subscription-ready.js';
+import type { SubscriptionBeforeWrite } from './subscription-ready.js';
 
 /** An attempt stops this long before its deadline, so that it can still report what it was waiting for. */
 const MARGIN_MS = 1500;
 
 /** The outcome of a wait. `message` is shown to the user. */
-export type Ending =
+export type SubscriptionWaitOutcome =
   | { kind: 'ready'; message: string }
   | { kind: 'failed'; reason: 'Replaced'; message: string }
   | { kind: 'retry'; reason: 'NotReady' | 'DeploymentFailed'; message: string }
@@ -28,9 +28,9 @@ export type Ending =
 export async function awaitSubscription(
   attempt: Attempt,
   subscription: { name: string; namespace: string; uid: string },
-  before: Before | undefined,
+  before: SubscriptionBeforeWrite | undefined,
   options: { timeoutMs?: number; driftAfterMs: number },
-): Promise<Ending> {
+): Promise<SubscriptionWaitOutcome> {
   const started = Date.now();
   const end = Math.min(attempt.deadline - MARGIN_MS, started + (options.timeoutMs ?? Infinity));
   const { name, namespace, uid } = subscription;
@@ -39,17 +39,17 @@ export async function awaitSubscription(
   const progress = (text: string): void => {
     waitingFor = text;
   };
-  const late = async (text: string, failure: string | undefined): Promise<Ending> => {
-    const complaints = await complaintsAbout(attempt, uid);
-    const said = complaints.length === 0 ? '' : `; Clusternet reports: ${complaints.join('; ')}`;
+  const timedOut = async (text: string, failure: string | undefined): Promise<SubscriptionWaitOutcome> => {
+    const warnings = await collectWarnings(attempt, uid);
+    const warningText = warnings.length === 0 ? '' : `; Clusternet reports: ${warnings.join('; ')}`;
     return {
       kind: 'retry',
       reason: failure === undefined ? 'NotReady' : 'DeploymentFailed',
-      message: `${what} was written, but is not ready after ${formatDuration(Date.now() - started)}: ${failure ?? `waiting for ${text}`}${said}`,
+      message: `${what} was written, but is not ready after ${formatDuration(Date.now() - started)}: ${failure ?? `waiting for ${text}`}${warningText}`,
     };
   };
   try {
-    const waited = await waitUntilReady(attempt, subscription, before, {
+    const waited = await waitForSubscriptionApplied(attempt, subscription, before, {
       timeoutMs: end - Date.now(),
       progress,
     });
@@ -57,15 +57,15 @@ export async function awaitSubscription(
       const message = `${what} was deleted by another client during the wait`;
       return { kind: 'failed', reason: 'Replaced', message };
     }
-    if (waited.kind === 'waiting') return await late(waited.for, waited.failure);
+    if (waited.kind === 'waiting') return await timedOut(waited.for, waited.failure);
     const { bindings, stale } = waited;
-    const checked = await checkChildren(
+    const checked = await checkChildClusters(
       attempt,
       { uid, bindings, stale },
       { timeoutMs: end - Date.now(), driftAfterMs: options.driftAfterMs },
       progress,
     );
-    if (checked.kind === 'waiting') return await late(checked.for, checked.failure);
+    if (checked.kind === 'waiting') return await timedOut(checked.for, checked.failure);
     return { kind: 'ready', message: readyMessage(waited, checked) };
   } catch (error) {
     if (!attempt.signal.aborted) throw error;
@@ -73,7 +73,7 @@ export async function awaitSubscription(
   }
 }
 
-const MAX_COMPLAINTS = 3;
+const MAX_WARNINGS = 3;
 
 /**
  * The update conflict that Clusternet reports when two of its controllers write one object. It retries, so this is
@@ -81,7 +81,7 @@ const MAX_COMPLAINTS = 3;
  */
 const CONFLICT = /the object has been modified/;
 
-interface Complaint {
+interface WarningEvent {
   namespace: string;
   reason: string;
   message: string;
@@ -91,7 +91,7 @@ interface Complaint {
  * Collects Clusternet's Warning Events for a Subscription's Bases and Descriptions. An override that cannot be applied,
  * a missing feed and missing credentials are reported nowhere else.
  */
-async function complaintsAbout(attempt: Attempt, uid: string): Promise<string[]> {
+async function collectWarnings(attempt: Attempt, uid: string): Promise<string[]> {
   const { kube, signal } = attempt;
   try {
     const lists = await Promise.all(
@@ -101,18 +101,18 @@ async function complaintsAbout(attempt: Attempt, uid: string): Promise<string[]>
     );
     const objects = lists.flatMap(({ items }) => items);
     const found = await Promise.all(
-      objects.slice(0, MAX_COMPLAINTS * 2).map(async ({ metadata }) => {
-        const events = await warningsOn(attempt, metadata.namespace, `uid=${metadata.uid ?? ''}`);
+      objects.slice(0, MAX_WARNINGS * 2).map(async ({ metadata }) => {
+        const events = await listWarningEvents(attempt, metadata.namespace, `uid=${metadata.uid ?? ''}`);
         return events.slice(-1);
       }),
     );
-    const texts = found.flat().map(async (complaint) => {
-      const { namespace, reason, message } = complaint;
-      const culprit = await overrideAtFault(attempt, complaint);
+    const texts = found.flat().map(async (warning) => {
+      const { namespace, reason, message } = warning;
+      const culprit = await findFailingOverride(attempt, warning);
       const text = `${namespace}: ${reason}: ${message}`.slice(0, 300);
       return culprit === undefined ? text : `${text} (also reported for Localization ${culprit})`;
     });
-    return [...new Set(await Promise.all(texts))].slice(0, MAX_COMPLAINTS);
+    return [...new Set(await Promise.all(texts))].slice(0, MAX_WARNINGS);
   } catch (error) {
     // Only a diagnostic aid: an account may be allowed to deploy without being allowed to read Events.
     if (error instanceof KubeError) return [];
@@ -120,11 +120,11 @@ async function complaintsAbout(attempt: Attempt, uid: string): Promise<string[]>
   }
 }
 
-async function warningsOn(
+async function listWarningEvents(
   { kube, signal }: Attempt,
   namespace: string | undefined,
   involved: string,
-): Promise<(Complaint & { name: string })[]> {
+): Promise<(WarningEvent & { name: string })[]> {
   const { items } = await kube.list<
     KubeObject & { reason?: string; message?: string; involvedObject?: { name?: string } }
   >(
@@ -147,9 +147,9 @@ async function warningsOn(
 }
 
 /** Finds the Localization with the same warning. On a Base, Clusternet does not report which override failed. */
-async function overrideAtFault(attempt: Attempt, complaint: Complaint): Promise<string | undefined> {
-  const events = await warningsOn(attempt, complaint.namespace, 'kind=Localization');
-  return events.findLast(({ message }) => message !== '' && complaint.message.includes(message))?.name;
+async function findFailingOverride(attempt: Attempt, warning: WarningEvent): Promise<string | undefined> {
+  const events = await listWarningEvents(attempt, warning.namespace, 'kind=Localization');
+  return events.findLast(({ message }) => message !== '' && warning.message.includes(message))?.name;
 }
 
 function readyMessage(

@@ -6,33 +6,42 @@ import { isRetryable, KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { DRIFT_AFTER_MS } from './child-check.js';
-import { subscriptionSpec } from '../../../../api/plan/actions/clusternet-body.js';
-import { APPS, bindingOf, listClusters, missingKind } from './clusternet.js';
+import { renderSubscriptionSpec } from '../../../../api/plan/actions/clusternet-body.js';
+import { APPS, bindingOf, listManagedClusters, checkClusternetKind } from './clusternet.js';
 import type { ManagedCluster } from './clusternet.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { isMarkedBy } from '../../objects/marks.js';
 import { FINALIZER_WAIT_MS } from '../objects/object-action.js';
 import type { ObjectHandlerOptions } from '../objects/object-action.js';
-import type { Performed } from '../objects/object-perform.js';
-import { undoAll } from '../objects/object-undo-all.js';
+import type { PerformedTasks } from '../objects/object-perform.js';
+import { undoObjectTasks } from '../objects/object-undo-all.js';
 import { deleteObject } from '../../objects/object-delete.js';
-import { carryOut, validationOf } from '../objects/object-effect.js';
+import { executeObjectTask, fieldValidationFor } from '../objects/object-effect.js';
 import type { EffectBounds, ObjectEffect } from '../objects/object-effect.js';
 import type { ObjectTask } from '../../objects/object-task.js';
-import { createObjectHandler, invalid, joined, oneReference } from '../objects/object-handler.js';
-import type { ObjectHandler, ObjectPlan, Rendered } from '../objects/object-handler.js';
+import {
+  createObjectHandler,
+  invalidSpecRefusal,
+  joinNotes,
+  singleReferenceOutputs,
+} from '../objects/object-handler.js';
+import type { ObjectHandler, ObjectPlan, RenderedPlan } from '../objects/object-handler.js';
 import type { UndoEffect } from '../objects/object-undo.js';
-import { lookUp } from '../../objects/objects.js';
-import { operationOf } from '../objects/operations.js';
-import type { Before } from './subscription-ready.js';
+import { getObjectIfServed } from '../../objects/objects.js';
+import { renderObjectOperation } from '../objects/operations.js';
+import type { SubscriptionBeforeWrite } from './subscription-ready.js';
 import { bindingsOf, findUnconfirmedStops } from './subscription-stops.js';
-import type { Removal, UnconfirmedStops } from './subscription-stops.js';
-import { chooseTargets, chosenBy, strandedBy } from './subscription-targets.js';
+import type { SubscriptionRemoval, UnconfirmedStops } from './subscription-stops.js';
+import {
+  selectSubscriberClusters,
+  listSelectedClusters,
+  checkWorkloadsStranded,
+} from './subscription-targets.js';
 import { awaitSubscription, subscriptionKey } from './subscription-wait.js';
-import type { Ending } from './subscription-wait.js';
+import type { SubscriptionWaitOutcome } from './subscription-wait.js';
 
 /** How long to check readiness when settling an attempt that was lost during its wait. */
-const SETTLE_LOOK_MS = 5000;
+const SETTLE_CHECK_MS = 5000;
 
 export interface SubscriptionHandlerOptions extends ObjectHandlerOptions {
   /** See `ChildCheckTimeouts`. Defaults to 15 s. */
@@ -51,10 +60,12 @@ export function createSubscriptionHandler(options: Partial<SubscriptionHandlerOp
   const handler = createObjectHandler<Plan>(
     {
       render: (attempt, purpose) => render(attempt, { checkTargets: purpose === 'act' }),
-      outputsOf: () => oneReference('subscriptionRef'),
+      outputsOf: () => singleReferenceOutputs('subscriptionRef'),
       obstacle: ({ stranded }) => Promise.resolve(stranded === undefined ? undefined : notReady(stranded)),
       perform: (task, tracked) =>
-        task.operation === 'Replace' ? replace(task, tracked, bounds) : carryOut(task, tracked, bounds),
+        task.operation === 'Replace'
+          ? replace(task, tracked, bounds)
+          : executeObjectTask(task, tracked, bounds),
       conclude: (plan, performed, attempt) => conclude(plan, performed, attempt, driftAfterMs),
     },
     bounds,
@@ -70,15 +81,20 @@ export function createSubscriptionHandler(options: Partial<SubscriptionHandlerOp
           : plan.ok
             ? keyOf(plan.task.object)
             : undefined;
-      const look = () => (key === undefined ? undefined : lookUp(attempt.kube, key, attempt.signal));
-      const before = await look();
-      const result = await undoAll(attempt, {
+      const readSubscription = () =>
+        key === undefined ? undefined : getObjectIfServed(attempt.kube, key, attempt.signal);
+      const before = await readSubscription();
+      const result = await undoObjectTasks(attempt, {
         bounds,
         forwardTasks: () => Promise.resolve(plan.ok ? plan.tasks : []),
-        beforeRestore: (object) => refuseStranding(object, before, attempt),
+        beforeRestore: (object) => rejectStrandingRestore(object, before, attempt),
       });
       if (result.kind !== 'succeeded') return result;
-      return concludeUndo(attempt, { before, now: await look(), message: result.message }, driftAfterMs);
+      return concludeUndo(
+        attempt,
+        { before, now: await readSubscription(), message: result.message },
+        driftAfterMs,
+      );
     },
     async settle(attempt) {
       const settled = await handler.settle(attempt);
@@ -86,17 +102,17 @@ export function createSubscriptionHandler(options: Partial<SubscriptionHandlerOp
       const { waitReady } = attempt.action;
       if (settled.kind !== 'succeeded' || reference?.uid === undefined || waitReady !== true) return settled;
       const { name, namespace = '', uid } = reference;
-      const ending = await awaitSubscription(
+      const outcome = await awaitSubscription(
         attempt,
         { name, namespace, uid },
         settled.outputs?.created === undefined ? { generation: undefined, specHash: undefined } : undefined,
-        { timeoutMs: SETTLE_LOOK_MS, driftAfterMs },
+        { timeoutMs: SETTLE_CHECK_MS, driftAfterMs },
       );
-      if (ending.kind === 'ready') return settled;
+      if (outcome.kind === 'ready') return settled;
       return {
         kind: 'failed',
         reason: 'NotReady',
-        message: `the Subscription was written, but is not ready: ${ending.message}`,
+        message: `the Subscription was written, but is not ready: ${outcome.message}`,
         effect: 'Done',
         ...(settled.outputs !== undefined && { outputs: settled.outputs }),
       };
@@ -106,7 +122,7 @@ export function createSubscriptionHandler(options: Partial<SubscriptionHandlerOp
 
 async function conclude(
   plan: Plan,
-  performed: Performed,
+  performed: PerformedTasks,
   attempt: Attempt,
   driftAfterMs: number,
 ): Promise<AttemptResult> {
@@ -116,17 +132,19 @@ async function conclude(
   const isDelete = task.operation === 'Delete';
   const { name, namespace = '' } = task.object.metadata;
   const uid = performed.effects[0]?.reference.uid ?? '';
-  const ending =
+  const outcome =
     attempt.action.waitReady === true && !isDelete
-      ? await awaitSubscription(attempt, { name, namespace, uid }, stateOf(former, uid), { driftAfterMs })
+      ? await awaitSubscription(attempt, { name, namespace, uid }, stateBeforeWrite(former, uid), {
+          driftAfterMs,
+        })
       : undefined;
-  const removal = removedBy(task, plan.matched, former);
+  const removal = computeRemoval(task, plan.matched, former);
   const stops =
     removal === undefined
       ? undefined
-      : await unconfirmedStops(attempt, removal, isDelete || ending?.kind === 'ready');
+      : await checkStops(attempt, removal, isDelete || outcome?.kind === 'ready');
   const outputs = { ...performed.outputs, ...(stops !== undefined && { stopUnconfirmed: stops.clusters }) };
-  return endingAs(ending, outputs, [stops?.message, plan.warning, performed.notes, ending?.message]);
+  return toAttemptResult(outcome, outputs, [stops?.message, plan.warning, performed.notes, outcome?.message]);
 }
 
 /** Waits for a restored Subscription as the action would, and checks that the removed workloads have stopped. */
@@ -136,56 +154,58 @@ async function concludeUndo(
   driftAfterMs: number,
 ): Promise<AttemptResult> {
   const { before, now } = undone;
-  const isBack = now !== undefined && now.metadata.deletionTimestamp === undefined;
+  const isRestored = now !== undefined && now.metadata.deletionTimestamp === undefined;
   const { name = '', namespace = '', uid = '' } = now?.metadata ?? {};
-  const ending =
-    isBack && attempt.action.waitReady === true
-      ? await awaitSubscription(attempt, { name, namespace, uid }, stateOf(before, uid), { driftAfterMs })
+  const outcome =
+    isRestored && attempt.action.waitReady === true
+      ? await awaitSubscription(attempt, { name, namespace, uid }, stateBeforeWrite(before, uid), {
+          driftAfterMs,
+        })
       : undefined;
-  const clusters = isBack ? await listClusters(attempt.kube, attempt.signal) : [];
-  const kept = isBack ? chosenBy(now, clusters).map(bindingOf) : [];
+  const clusters = isRestored ? await listManagedClusters(attempt.kube, attempt.signal) : [];
+  const kept = isRestored ? listSelectedClusters(now, clusters).map(bindingOf) : [];
   const bindings = bindingsOf(before).filter((binding) => !kept.includes(binding));
-  const stops = await unconfirmedStops(
+  const stops = await checkStops(
     attempt,
     { bindings, kept, former: before },
-    !isBack || ending?.kind === 'ready',
+    !isRestored || outcome?.kind === 'ready',
   );
   const outputs = stops === undefined ? undefined : { stopUnconfirmed: stops.clusters };
-  return endingAs(ending, outputs, [stops?.message, undone.message, ending?.message]);
+  return toAttemptResult(outcome, outputs, [stops?.message, undone.message, outcome?.message]);
 }
 
 /** Like a forward write, restoring subscribers must not stop running workloads without starting them elsewhere. */
-async function refuseStranding(
+async function rejectStrandingRestore(
   object: KubeObject,
   before: KubeObject | undefined,
   { kube, signal }: Attempt,
 ): Promise<UndoEffect | undefined> {
-  const clusters = await listClusters(kube, signal);
-  const chosen = chosenBy(object, clusters);
+  const clusters = await listManagedClusters(kube, signal);
+  const chosen = listSelectedClusters(object, clusters);
   if (chosen.length === 0) return undefined;
-  const stranded = strandedBy(chosen, bindingsOf(before), clusters);
+  const stranded = checkWorkloadsStranded(chosen, bindingsOf(before), clusters);
   return stranded === undefined ? undefined : { kind: 'retry', reason: 'NoReadyCluster', message: stranded };
 }
 
 /** Finds unconfirmed stops. An aborted attempt skips the check. */
-async function unconfirmedStops(
+async function checkStops(
   attempt: Attempt,
-  removal: Removal,
-  look: boolean,
+  removal: SubscriptionRemoval,
+  inspect: boolean,
 ): Promise<UnconfirmedStops | undefined> {
   if (removal.former === undefined || attempt.signal.aborted) return undefined;
-  return findUnconfirmedStops(attempt, removal, look);
+  return findUnconfirmedStops(attempt, removal, inspect);
 }
 
 /** Builds the attempt result from the outcome of the wait, if there was one. */
-function endingAs(
-  ending: Ending | undefined,
+function toAttemptResult(
+  outcome: SubscriptionWaitOutcome | undefined,
   outputs: ActionOutputs | undefined,
   notes: readonly (string | undefined)[],
 ): AttemptResult {
-  const message = joined(notes);
+  const message = joinNotes(notes);
   const common = { ...(outputs !== undefined && { outputs }), message: message ?? '' };
-  switch (ending?.kind) {
+  switch (outcome?.kind) {
     case undefined:
     case 'ready':
       return {
@@ -194,9 +214,9 @@ function endingAs(
         ...(message !== undefined && { message }),
       };
     case 'failed':
-      return { ...common, kind: 'failed', reason: ending.reason, effect: 'Done' };
+      return { ...common, kind: 'failed', reason: outcome.reason, effect: 'Done' };
     case 'retry':
-      return { ...common, kind: 'retry', reason: ending.reason, round: 'Unclear', effect: 'Done' };
+      return { ...common, kind: 'retry', reason: outcome.reason, round: 'Unclear', effect: 'Done' };
     case 'interrupted':
       return { ...common, kind: 'interrupted', effect: 'Done' };
   }
@@ -206,11 +226,11 @@ function endingAs(
  * Determines which clusters the action removes the Subscription from. Returns undefined if the set of clusters is
  * unchanged.
  */
-function removedBy(
+function computeRemoval(
   task: ObjectTask,
   matched: ManagedCluster[] | undefined,
   former: KubeObject | undefined,
-): Removal | undefined {
+): SubscriptionRemoval | undefined {
   if (task.operation !== 'Delete' && matched === undefined) return undefined;
   const kept = task.operation === 'Delete' ? [] : (matched ?? []).map(bindingOf);
   return { bindings: bindingsOf(former).filter((binding) => !kept.includes(binding)), kept, former };
@@ -226,7 +246,7 @@ const notReady = (message: string): AttemptResult => ({
 });
 
 /** The state before a write. Undefined if the Subscription has been recreated since. */
-function stateOf(former: KubeObject | undefined, uid: string): Before | undefined {
+function stateBeforeWrite(former: KubeObject | undefined, uid: string): SubscriptionBeforeWrite | undefined {
   if (former === undefined || former.metadata.uid !== uid) return undefined;
   const { metadata, status } = former;
   return { generation: metadata.generation, specHash: isObject(status) ? status.specHash : undefined };
@@ -246,18 +266,20 @@ interface Plan extends ObjectPlan {
 async function render(
   { action, scope, kube, task, signal }: Attempt,
   options: { checkTargets: boolean },
-): Promise<Rendered<Plan>> {
+): Promise<RenderedPlan<Plan>> {
   const block = action.subscription;
   if (block === undefined) {
-    return invalid(`action "${action.name}" has no "subscription" block; specify the Subscription to change`);
+    return invalidSpecRefusal(
+      `action "${action.name}" has no "subscription" block; specify the Subscription to change`,
+    );
   }
-  const named = operationOf('Subscription', block.operation, scope);
+  const named = renderObjectOperation('Subscription', block.operation, scope);
   if (!named.ok) return named;
   const { operation } = named;
-  const body = subscriptionSpec(block, scope);
+  const body = renderSubscriptionSpec(block, scope);
   if (!body.ok) return body;
   const { spec } = body;
-  const missing = await missingKind(kube, 'Subscription');
+  const missing = await checkClusternetKind(kube, 'Subscription');
   if (missing !== undefined) return { ok: false, ...missing };
   const namespace = renderString(block.namespace ?? '', scope) || task.run.namespace;
   const object: KubeObject = {
@@ -269,7 +291,7 @@ async function render(
   const isWhole = operation === 'Create' || operation === 'Replace';
   if (operation !== 'Delete') {
     if ((isWhole && spec.feeds === undefined) || spec.feeds === null || isEmptyList(spec.feeds)) {
-      return invalid(
+      return invalidSpecRefusal(
         'feeds is empty; specify at least one feed. To stop the workloads, use operation Delete: with no feeds, newer Clusternet versions remove them but older ones leave them running',
       );
     }
@@ -277,14 +299,14 @@ async function render(
   const written: ObjectTask = { operation, object };
   const plan: Plan = { ok: true, tasks: [written], task: written };
   if (!options.checkTargets) return plan;
-  const former = operation === 'Create' ? undefined : await lookUp(kube, keyOf(object), signal);
+  const former = operation === 'Create' ? undefined : await getObjectIfServed(kube, keyOf(object), signal);
   if (former !== undefined) plan.former = former;
   const writesSubscribers = operation !== 'Delete' && (isWhole || Object.hasOwn(spec, 'subscribers'));
   if (!writesSubscribers) return plan;
-  const clusters = await listClusters(kube, signal);
-  const targets = chooseTargets(spec.subscribers, clusters);
+  const clusters = await listManagedClusters(kube, signal);
+  const targets = selectSubscriberClusters(spec.subscribers, clusters);
   if (!targets.ok) return targets;
-  const stranded = strandedBy(targets.matched, bindingsOf(former), clusters);
+  const stranded = checkWorkloadsStranded(targets.matched, bindingsOf(former), clusters);
   return {
     ...plan,
     matched: targets.matched,
@@ -297,7 +319,7 @@ async function render(
 async function replace(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): Promise<ObjectEffect> {
   const { kube, signal } = attempt;
   const key = keyOf(task.object);
-  const current = await lookUp(kube, key, signal);
+  const current = await getObjectIfServed(kube, key, signal);
   const former = task.prior?.object ?? undefined;
   const isFormer =
     current !== undefined &&
@@ -312,7 +334,7 @@ async function replace(task: ObjectTask, attempt: Attempt, bounds: EffectBounds)
       force: true,
       dryRun: true,
       fieldManager: attempt.manager,
-      fieldValidation: validationOf(task, attempt.task.direction),
+      fieldValidation: fieldValidationFor(task, attempt.task.direction),
       signal,
     });
     const result = await deleteObject(
@@ -336,7 +358,7 @@ async function replace(task: ObjectTask, attempt: Attempt, bounds: EffectBounds)
     deleted = true;
   }
   try {
-    const effect = await carryOut({ ...task, operation: 'Create' }, attempt, bounds);
+    const effect = await executeObjectTask({ ...task, operation: 'Create' }, attempt, bounds);
     if (effect.kind !== 'done') return deleted ? { ...effect, effect: 'Done' } : effect;
     return { ...effect, created: task.prior === undefined ? !deleted : task.prior.object === null };
   } catch (error) {

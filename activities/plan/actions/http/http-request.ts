@@ -1,4 +1,4 @@
-import { secretsOf } from '../../../../api/core/redact.js';
+import { createSecretRedactor } from '../../../../api/core/redact.js';
 import type { Redactor } from '../../../../api/core/redact.js';
 import {
   isHostOf,
@@ -9,7 +9,7 @@ import {
 } from '../../../../api/plan/template/render.js';
 import type { HTTPAction } from '../../../../api/plan/types.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
-import { headerFault } from '../../../core/header-names.js';
+import { checkHeaderName } from '../../../core/header-names.js';
 import type { OutgoingRequest } from '../../../core/http-exchange.js';
 import { readSecretKey } from '../../../core/secrets.js';
 import type { SecretKey } from '../../../core/secrets.js';
@@ -28,7 +28,7 @@ const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'];
  *
  * @throws RenderError for bad placeholders; KubeError if a Secret cannot be read
  */
-export async function buildRequest(
+export async function buildHttpRequest(
   http: HTTPAction,
   attempt: Attempt,
 ): Promise<{ request: HttpRequest; redact: Redactor } | Failed> {
@@ -48,15 +48,15 @@ export async function buildRequest(
 
   const headers = new Map<string, string>();
   for (const [name, value] of Object.entries(http.headers ?? {})) {
-    const refused = refuseName(name);
+    const refused = checkName(name);
     if (refused !== undefined) return refused;
     headers.set(name.toLowerCase(), renderHeaderValue(value, scope, name));
   }
-  const secrets = secretsOf();
-  const own = await readHeaders(http.headersFrom ?? [], url, attempt, secrets);
+  const secrets = createSecretRedactor();
+  const own = await readSecretHeaders(http.headersFrom ?? [], url, attempt, secrets);
   if ('kind' in own) return own;
   for (const [name, value] of own.headers) headers.set(name, value);
-  const otherHost = refuseHost(headers, url);
+  const otherHost = checkHostHeader(headers, url);
   if (otherHost !== undefined) return otherHost;
   const ownHeaders = new Set(headers.keys());
   if (!headers.has('user-agent')) headers.set('user-agent', 'drover');
@@ -76,15 +76,15 @@ export async function buildRequest(
  * Reads the Secret-backed headers for a request to `url`, keyed by lowercase name. Adds their values to `secrets` for
  * redaction.
  */
-export async function readHeaders(
+export async function readSecretHeaders(
   sources: NonNullable<HTTPAction['headersFrom']>,
   url: URL,
   attempt: Attempt,
-  secrets: Pick<ReturnType<typeof secretsOf>, 'add'>,
+  secrets: Pick<ReturnType<typeof createSecretRedactor>, 'add'>,
 ): Promise<{ headers: Map<string, string> } | Failed> {
   const headers = new Map<string, string>();
   for (const source of sources) {
-    const refused = refuseName(source.name);
+    const refused = checkName(source.name);
     if (refused !== undefined) return refused;
     const value = await readSecret(source.secretKeyRef, source.name, url, attempt);
     if (typeof value !== 'string') return value;
@@ -94,8 +94,8 @@ export async function readHeaders(
   return { headers };
 }
 
-function refuseName(name: string): Failed | undefined {
-  switch (headerFault(name)) {
+function checkName(name: string): Failed | undefined {
+  switch (checkHeaderName(name)) {
     case 'NoName':
       return invalid(
         'InvalidHeader',
@@ -112,7 +112,7 @@ function refuseName(name: string): Failed | undefined {
 }
 
 /** The HTTP client sets `Host` itself. A header that names a different host would bypass all host checks. */
-function refuseHost(headers: Map<string, string>, url: URL): Failed | undefined {
+function checkHostHeader(headers: Map<string, string>, url: URL): Failed | undefined {
   const host = headers.get('host');
   if (host === undefined) return undefined;
   headers.delete('host');

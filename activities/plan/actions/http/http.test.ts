@@ -9,11 +9,11 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { policyFor } from '../../../../api/plan/policy.js';
 import type { HTTPAction } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { selfSigned } from '../../../core/testing/self-signed.js';
+import { createSelfSignedCertificate } from '../../../core/testing/self-signed.js';
 import { createEgressPolicy } from '../../../core/egress.js';
 import type { EgressOptions } from '../../../core/egress-rules.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
-import { createHttpHandler, retryAfter } from './http.js';
+import { createHttpHandler, parseRetryAfter } from './http.js';
 import { NO_PRIOR_STORE } from '../../objects/prior-store.js';
 
 const closers: (() => void)[] = [];
@@ -21,7 +21,7 @@ afterEach(() => {
   for (const close of closers.splice(0)) close();
 });
 
-interface Seen {
+interface RecordedRequest {
   method: string;
   url: string;
   headers: IncomingMessage['headers'];
@@ -30,9 +30,9 @@ interface Seen {
 
 /** Starts a loopback server that records its requests. */
 async function serve(
-  answer: (request: Seen, response: ServerResponse) => void,
-): Promise<{ url: string; seen: Seen[] }> {
-  const seen: Seen[] = [];
+  answer: (request: RecordedRequest, response: ServerResponse) => void,
+): Promise<{ url: string; seen: RecordedRequest[] }> {
+  const seen: RecordedRequest[] = [];
   const listener: RequestListener = (request, response) => {
     const chunks: Buffer[] = [];
     request.on('data', (chunk: Buffer) => chunks.push(chunk));
@@ -52,7 +52,7 @@ async function serve(
 
 /** Starts a loopback HTTPS server with a self-signed certificate. */
 async function serveTls(listener: RequestListener): Promise<string> {
-  const url = await listen(createTlsServer(await selfSigned(), listener));
+  const url = await listen(createTlsServer(await createSelfSignedCertificate(), listener));
   return url.replace('http:', 'https:');
 }
 
@@ -108,13 +108,13 @@ function send(http: HTTPAction, options: Options = {}): Promise<AttemptResult> {
     deadline: Date.now() + 60_000,
     kube,
     identity: 'the test',
-    home: kube,
+    management: kube,
     priors: NO_PRIOR_STORE,
     isRepeated: false,
     policy: policyFor('p', []),
     log: pino({ level: 'silent' }),
     beforeEffect: () => undefined,
-    say: () => undefined,
+    reportProgress: () => undefined,
     remember: () => undefined,
     remembered: undefined,
   };
@@ -252,10 +252,10 @@ describe('responses', () => {
   it('tolerates invalid UTF-8 and omits a body that cannot be decompressed [SEC7]', async () => {
     const raw = await serve((_request, response) => response.end(Buffer.from([0x61, 0xff, 0xc3, 0x00])));
     expect(await send({ url: raw.url })).toMatchObject({ outputs: { httpResponse: { body: 'a��' } } });
-    const torn = await serve((_request, response) =>
+    const corrupt = await serve((_request, response) =>
       response.writeHead(200, { 'content-encoding': 'gzip' }).end('12345'),
     );
-    expect(await send({ url: torn.url })).toMatchObject({
+    expect(await send({ url: corrupt.url })).toMatchObject({
       outputs: { httpResponse: { body: '[5 bytes, gzip]' } },
     });
   });
@@ -308,13 +308,13 @@ describe('responses', () => {
   });
 
   it('requires a valid certificate unless the action sets insecureSkipVerify [SEC7]', async () => {
-    let asked = 0;
+    let requests = 0;
     const url = await serveTls((_request, response) => {
-      asked += 1;
+      requests += 1;
       response.end('ok');
     });
     expect(await send({ url })).toMatchObject({ kind: 'failed', reason: 'TLSError', effect: 'None' });
-    expect(asked).toBe(0);
+    expect(requests).toBe(0);
     expect(await send({ url, insecureSkipVerify: true })).toMatchObject({ kind: 'succeeded' });
   });
 
@@ -424,8 +424,8 @@ describe('redirects', () => {
   });
 
   it('does not follow a redirect to a blocked address [SEC5] [S3.20]', async () => {
-    const { url } = await serve((_request, response) =>
-      response.writeHead(307, { location: 'http://169.254.169.254/latest' }).end(),
+    const { url } = await serve((request, response) =>
+      response.writeHead(307, { location: `http://0.0.0.0:${request.socket.localPort}/` }).end(),
     );
     expect(await send({ url, method: 'POST' })).toMatchObject({
       kind: 'failed',
@@ -581,6 +581,6 @@ describe('Retry-After', () => {
     ['soon', undefined],
     [undefined, undefined],
   ])('%s', (value, milliseconds) => {
-    expect(retryAfter(value, 0)).toBe(milliseconds);
+    expect(parseRetryAfter(value, 0)).toBe(milliseconds);
   });
 });

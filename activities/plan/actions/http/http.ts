@@ -6,13 +6,13 @@ import { withoutUserInfo } from '../../../../api/plan/template/render.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { portOf } from '../../../core/addresses.js';
 import type { EgressPolicy } from '../../../core/egress.js';
-import { notLetOut, problem, untried } from '../../../core/finding.js';
+import { egressFinding, problemFinding, untriedFinding } from '../../../core/finding.js';
 import type { Finding } from '../../../core/finding.js';
-import type { Attempt, AttemptResult, LookingHandler } from '../../attempt/handler.js';
-import { single } from '../../../core/http-body.js';
-import { exchange } from '../../../core/http-exchange.js';
-import type { Exchange, Outgoing } from '../../../core/http-exchange.js';
-import { buildRequest } from './http-request.js';
+import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
+import { firstHeaderValue } from '../../../core/http-body.js';
+import { sendHttpRequest } from '../../../core/http-exchange.js';
+import type { HttpExchange, OutboundDeps } from '../../../core/http-exchange.js';
+import { buildHttpRequest } from './http-request.js';
 import type { HttpRequest } from './http-request.js';
 import { cutText, printable, withoutControls } from '../../../../api/core/text.js';
 
@@ -20,7 +20,7 @@ type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 
 export const MAX_REDIRECTS = 5;
 /** Number of response body characters kept in the outputs (S3.19). */
-export const KEPT_CHARACTERS = 1000;
+export const MAX_KEPT_BODY_CHARACTERS = 1000;
 /** Number of response body characters quoted in a message. */
 const QUOTED_CHARACTERS = 120;
 const SHOWN_URL_CHARACTERS = 200;
@@ -34,10 +34,10 @@ const isAmbiguousStatus = (status: number): boolean => status === 502 || status 
 export function createHttpHandler(
   egress: EgressPolicy,
   traceRequest: TraceRequest = untraced,
-): LookingHandler {
+): PreflightHandler {
   return {
     run: (attempt) => send(attempt, { egress, traceRequest }),
-    look: (attempt, { listsUnknown }) => look(attempt, egress, listsUnknown),
+    look: (attempt, { listsUnknown }) => preflightRequest(attempt, egress, listsUnknown),
     undo: () =>
       Promise.resolve({
         kind: 'skipped',
@@ -54,18 +54,22 @@ export function createHttpHandler(
   };
 }
 
-async function look(attempt: Attempt, egress: EgressPolicy, listsUnknown: boolean): Promise<Finding> {
+async function preflightRequest(
+  attempt: Attempt,
+  egress: EgressPolicy,
+  listsUnknown: boolean,
+): Promise<Finding> {
   const { http } = attempt.action;
-  if (http === undefined) return untried('the action has no "http" block');
-  const built = await buildRequest(http, attempt);
-  if ('kind' in built) return problem(built);
-  const refused = refusalOf(built, attempt.policy, egress);
+  if (http === undefined) return untriedFinding('the action has no "http" block');
+  const built = await buildHttpRequest(http, attempt);
+  if ('kind' in built) return problemFinding(built);
+  const refused = checkRequestAllowed(built, attempt.policy, egress);
   return refused === undefined
-    ? untried('the request is not sent during preflight; its URL, headers and Secrets are complete')
-    : notLetOut(refused, listsUnknown);
+    ? untriedFinding('the request is not sent during preflight; its URL, headers and Secrets are complete')
+    : egressFinding(refused, listsUnknown);
 }
 
-async function send(attempt: Attempt, outgoing: Outgoing): Promise<AttemptResult> {
+async function send(attempt: Attempt, outgoing: OutboundDeps): Promise<AttemptResult> {
   const { http } = attempt.action;
   if (http === undefined) {
     return {
@@ -75,16 +79,16 @@ async function send(attempt: Attempt, outgoing: Outgoing): Promise<AttemptResult
       effect: 'None',
     };
   }
-  const built = await buildRequest(http, attempt);
+  const built = await buildHttpRequest(http, attempt);
   if ('kind' in built) return built;
   const codes = http.successCodes ?? [];
   const isSuccess = (status: number): boolean =>
     codes.length > 0 ? codes.includes(status) : status >= 200 && status <= 299;
-  return sendRequest({ ...built, isSuccess }, attempt, outgoing);
+  return sendWithRedirects({ ...built, isSuccess }, attempt, outgoing);
 }
 
 /** A request, and how to interpret its response. */
-export interface Sending {
+export interface HttpSendPlan {
   request: HttpRequest;
   /** Removes secrets from anything that is reported. */
   redact: Redactor;
@@ -95,92 +99,100 @@ export interface Sending {
  * Sends a request and follows redirects, checking each one against the egress policy. Throws only errors from
  * `beforeEffect`.
  */
-export async function sendRequest(
-  { request: first, redact, isSuccess }: Sending,
+export async function sendWithRedirects(
+  { request: first, redact, isSuccess }: HttpSendPlan,
   attempt: Pick<Attempt, 'beforeEffect' | 'policy' | 'signal'>,
-  outgoing: Outgoing,
+  outgoing: OutboundDeps,
 ): Promise<AttemptResult> {
   let request = first;
   for (let redirects = 0; ; redirects += 1) {
-    const shown = show(request, redact);
+    const shown = describeRequest(request, redact);
     const redirected = redirects > 0;
-    const refused = refusalOf({ request, redact }, attempt.policy, outgoing.egress);
+    const refused = checkRequestAllowed({ request, redact }, attempt.policy, outgoing.egress);
     if (refused !== undefined) return redirected ? { ...refused, effect: 'Unknown' } : refused;
     attempt.beforeEffect();
-    const answer = await exchange(request, outgoing, attempt.signal);
-    if (answer.kind !== 'answered') return broken(answer, shown, redact, redirected);
+    const response = await sendHttpRequest(request, outgoing, attempt.signal);
+    if (response.kind !== 'answered') return toFailureResult(response, shown, redact, redirected);
 
-    const location = single(answer.headers.location);
-    const follows = REDIRECTS.has(answer.status) && !isSuccess(answer.status) && location !== undefined;
-    if (!follows) return judge(answer, { shown, redact, redirected, isSuccess });
+    const location = firstHeaderValue(response.headers.location);
+    const follows = REDIRECTS.has(response.status) && !isSuccess(response.status) && location !== undefined;
+    if (!follows) return evaluateResponse(response, { shown, redact, redirected, isSuccess });
     if (redirects === MAX_REDIRECTS) {
-      return final(
+      return permanentFailure(
         'TooManyRedirects',
         `${shown} was redirected more than ${MAX_REDIRECTS} times`,
-        answer,
+        response,
         redact,
       );
     }
-    const next = follow(request, answer.status, location);
+    const next = followRedirect(request, response.status, location);
     if ('reason' in next) {
-      const message = `${shown} returned ${answer.status}, but the redirect was not followed: ${redact(next.why)}`;
-      return final(next.reason, message, answer, redact);
+      const message = `${shown} returned ${response.status}, but the redirect was not followed: ${redact(next.why)}`;
+      return permanentFailure(next.reason, message, response, redact);
     }
     request = next;
   }
 }
 
 /** Returns a failure if the request is not allowed, as far as that is known before DNS resolution. */
-export function refusalOf(
-  { request, redact }: Pick<Sending, 'request' | 'redact'>,
+export function checkRequestAllowed(
+  { request, redact }: Pick<HttpSendPlan, 'request' | 'redact'>,
   policy: Policy,
   egress: EgressPolicy,
 ): Failed | undefined {
-  const shown = show(request, redact);
+  const shown = describeRequest(request, redact);
   const refused = egress.refuse(request.url);
-  if (refused !== undefined) return refuse(shown, redact(refused), false);
+  if (refused !== undefined) return egressFailure(shown, redact(refused), false);
   const forbidden = policy.refuseHost(request.url.hostname, portOf(request.url));
   if (forbidden === undefined) return undefined;
   const message = `${shown} is not allowed: ${redact(forbidden)}`;
   return { kind: 'failed', reason: 'PolicyRefused', message, effect: 'None' };
 }
 
-interface AnswerContext {
+interface ResponseContext {
   shown: string;
   redact: Redactor;
   redirected: boolean;
   isSuccess: (status: number) => boolean;
 }
 
-type Answered = Extract<Exchange, { kind: 'answered' }>;
+type Responded = Extract<HttpExchange, { kind: 'answered' }>;
 
-function judge(answer: Answered, { shown, redact, redirected, isSuccess }: AnswerContext): AttemptResult {
-  const outputs = outputsOf(answer, redact);
+function evaluateResponse(
+  response: Responded,
+  { shown, redact, redirected, isSuccess }: ResponseContext,
+): AttemptResult {
+  const outputs = outputsOf(response, redact);
   const body = outputs.httpResponse?.body ?? '';
   const quoted = cutText(printable(body), QUOTED_CHARACTERS, '…');
-  const message = `${shown} returned ${answer.status}${quoted === '' ? '' : ` (${JSON.stringify(quoted)})`}`;
-  if (isSuccess(answer.status)) return { kind: 'succeeded', outputs, message };
-  if (isRetryableStatus(answer.status)) {
-    const afterMs = retryAfter(single(answer.headers['retry-after']), Date.now());
+  const message = `${shown} returned ${response.status}${quoted === '' ? '' : ` (${JSON.stringify(quoted)})`}`;
+  if (isSuccess(response.status)) return { kind: 'succeeded', outputs, message };
+  if (isRetryableStatus(response.status)) {
+    const afterMs = parseRetryAfter(firstHeaderValue(response.headers['retry-after']), Date.now());
     return {
       kind: 'retry',
       reason: 'HTTPStatus',
       message,
       outputs,
-      round: redirected || isAmbiguousStatus(answer.status) ? 'Unclear' : 'Refused',
-      effect: redirected || answer.status >= 500 ? 'Unknown' : 'None',
+      round: redirected || isAmbiguousStatus(response.status) ? 'Unclear' : 'Refused',
+      effect: redirected || response.status >= 500 ? 'Unknown' : 'None',
       ...(afterMs !== undefined && { afterMs }),
     };
   }
-  const effect = redirected || answer.status < 400 ? 'Unknown' : 'None';
+  const effect = redirected || response.status < 400 ? 'Unknown' : 'None';
   return { kind: 'failed', reason: 'HTTPStatus', message, outputs, effect };
 }
 
-function final(reason: string, message: string, answer: Answered, redact: Redactor): AttemptResult {
-  return { kind: 'failed', reason, message, outputs: outputsOf(answer, redact), effect: 'Unknown' };
+function permanentFailure(
+  reason: string,
+  message: string,
+  response: Responded,
+  redact: Redactor,
+): AttemptResult {
+  return { kind: 'failed', reason, message, outputs: outputsOf(response, redact), effect: 'Unknown' };
 }
 
-function refuse(shown: string, why: string, redirected: boolean): Failed {
+function egressFailure(shown: string, why: string, redirected: boolean): Failed {
   return {
     kind: 'failed',
     reason: 'EgressRefused',
@@ -189,31 +201,36 @@ function refuse(shown: string, why: string, redirected: boolean): Failed {
   };
 }
 
-function broken(
-  answer: Exclude<Exchange, Answered>,
+function toFailureResult(
+  response: Exclude<HttpExchange, Responded>,
   shown: string,
   redact: Redactor,
   redirected: boolean,
 ): AttemptResult {
-  const unclear = answer.sent || redirected;
+  const unclear = response.sent || redirected;
   const effect = unclear ? 'Unknown' : 'None';
   const outputs =
-    answer.status === undefined ? {} : { outputs: { httpResponse: { statusCode: answer.status } } };
-  if (answer.kind === 'aborted') {
+    response.status === undefined ? {} : { outputs: { httpResponse: { statusCode: response.status } } };
+  if (response.kind === 'aborted') {
     const message =
-      answer.status === undefined ? `${shown} has not responded` : `${shown} has not finished responding`;
+      response.status === undefined ? `${shown} has not responded` : `${shown} has not finished responding`;
     return { kind: 'interrupted', effect, message, ...outputs };
   }
-  const detail = redact(answer.detail);
-  switch (answer.reason) {
+  const detail = redact(response.detail);
+  switch (response.reason) {
     case 'EgressRefused':
-      return refuse(shown, detail, redirected);
+      return egressFailure(shown, detail, redirected);
     case 'InvalidRequest':
-      return { kind: 'failed', reason: answer.reason, message: `${shown} cannot be sent: ${detail}`, effect };
+      return {
+        kind: 'failed',
+        reason: response.reason,
+        message: `${shown} cannot be sent: ${detail}`,
+        effect,
+      };
     case 'InvalidResponse':
       return {
         kind: 'failed',
-        reason: answer.reason,
+        reason: response.reason,
         message: `${shown} got an invalid HTTP response: ${detail}`,
         effect,
         ...outputs,
@@ -221,21 +238,21 @@ function broken(
     case 'TLSError':
       return {
         kind: 'failed',
-        reason: answer.reason,
+        reason: response.reason,
         message: `${shown}: ${detail}`,
         effect,
       };
     case 'Unreachable':
       return {
         kind: 'retry',
-        reason: answer.reason,
+        reason: response.reason,
         message: `${shown} cannot be reached: ${detail}`,
         round: unclear ? 'Unclear' : 'Refused',
       };
     case 'ConnectionLost':
       return {
         kind: 'retry',
-        reason: answer.reason,
+        reason: response.reason,
         message: `${shown}: the connection was lost before the response was complete: ${detail}`,
         round: 'Unclear',
         ...outputs,
@@ -249,7 +266,7 @@ interface NotFollowed {
 }
 
 /** Builds the request for a redirect, or returns why it is not followed (S3.20, S3.21). */
-function follow(request: HttpRequest, status: number, location: string): HttpRequest | NotFollowed {
+function followRedirect(request: HttpRequest, status: number, location: string): HttpRequest | NotFollowed {
   let url: URL;
   try {
     url = new URL(location, request.url);
@@ -291,13 +308,13 @@ function follow(request: HttpRequest, status: number, location: string): HttpReq
   return { ...request, url };
 }
 
-function outputsOf(answer: Answered, redact: Redactor): ActionOutputs {
-  const body = cutText(withoutControls(redact(answer.text)), KEPT_CHARACTERS);
-  return { httpResponse: { statusCode: answer.status, body } };
+function outputsOf(response: Responded, redact: Redactor): ActionOutputs {
+  const body = cutText(withoutControls(redact(response.text)), MAX_KEPT_BODY_CHARACTERS);
+  return { httpResponse: { statusCode: response.status, body } };
 }
 
 /** Formats a request for messages, always without a user name or password. */
-function show(request: HttpRequest, redact: Redactor): string {
+function describeRequest(request: HttpRequest, redact: Redactor): string {
   const bare = new URL(request.url);
   bare.username = '';
   bare.password = '';
@@ -306,7 +323,7 @@ function show(request: HttpRequest, redact: Redactor): string {
 }
 
 /** Parses `Retry-After`, given as seconds or a date, into milliseconds. */
-export function retryAfter(value: string | undefined, now: number): number | undefined {
+export function parseRetryAfter(value: string | undefined, now: number): number | undefined {
   if (value === undefined) return undefined;
   if (/^\d{1,9}$/.test(value.trim())) return Number(value) * 1000;
   const date = Date.parse(value);

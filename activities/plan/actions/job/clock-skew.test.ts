@@ -94,7 +94,7 @@ describe.each([
   });
 
   const settled = async (secondsAgo: number, because?: SettleCause) => {
-    const said: string[] = [];
+    const messages: string[] = [];
     const attempt = {
       task: {
         type: 'Job',
@@ -112,15 +112,15 @@ describe.each([
       signal: AbortSignal.timeout(300),
       remember: () => undefined,
       remembered: undefined,
-      say: (message: string) => said.push(message),
+      reportProgress: (message: string) => messages.push(message),
     } as unknown as Attempt;
-    return { result: await jobHandler.settle(attempt), said };
+    return { result: await jobHandler.settle(attempt), messages };
   };
 
   it("measures the wait for a Job's pods on the server clock", async () => {
-    const { result, said } = await settled(5, 'cancelled');
+    const { result, messages } = await settled(5, 'cancelled');
     expect(result).toMatchObject({ kind: 'retry', reason: 'PodsRemain' });
-    expect(said[0]).toBe(
+    expect(messages[0]).toBe(
       'Job shop/j is gone, its action was cancelled; waiting for its pods to terminate: pod shop/a on node n1',
     );
     expect((await settled(15, 'stageEnded')).result).toMatchObject({

@@ -1,7 +1,7 @@
 /** Builds the result of a finished Job and sets its TTL. */
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
-import { endOf, explainPods, keyOfJob } from './job-state.js';
+import { jobEndOf, explainPodFailure, keyOfJob } from './job-state.js';
 import type { Job, JobEnd } from './job-state.js';
 
 /** Minimum time for recording the result before a TTL may delete the Job. */
@@ -9,27 +9,28 @@ const MIN_TTL_SECONDS = 60;
 
 type Concluded = Extract<AttemptResult, { kind: 'succeeded' | 'failed' | 'retry' }>;
 
-export function outputsOf(job: Job): ActionOutputs {
+export function jobOutputs(job: Job): ActionOutputs {
   const { uid } = job.metadata;
   return { jobRef: { ...keyOfJob(job), ...(uid !== undefined && { uid }) } };
 }
 
-export const show = (job: Job): string => `Job ${job.metadata.namespace ?? 'default'}/${job.metadata.name}`;
+export const describeJob = (job: Job): string =>
+  `Job ${job.metadata.namespace ?? 'default'}/${job.metadata.name}`;
 
 /** Builds the result of an attempt whose Job has finished. */
-export async function conclude(
+export async function concludeJob(
   job: Job,
   end: JobEnd,
   ttlSeconds: number | undefined,
   attempt: Attempt,
 ): Promise<Concluded> {
-  const outputs = outputsOf(job);
-  const shown = show(job);
+  const outputs = jobOutputs(job);
+  const shown = describeJob(job);
   if (end.kind === 'complete') {
     await setTtl(job, ttlSeconds, attempt);
     return { kind: 'succeeded', outputs, message: `${shown} completed` };
   }
-  const pods = await explainPods(attempt.kube, job);
+  const pods = await explainPodFailure(attempt.kube, job);
   await setTtl(job, ttlSeconds, attempt);
   const why = [`${end.reason}${end.message === '' ? '' : ` (${end.message})`}`, pods].filter(
     (part) => part !== '',
@@ -48,7 +49,7 @@ export async function conclude(
 /** A running Job has a long TTL so that its result cannot be lost. This replaces it with the requested TTL. */
 async function setTtl(job: Job, ttlSeconds: number | undefined, attempt: Attempt): Promise<void> {
   if (ttlSeconds === undefined) return;
-  attempt.remember({ jobUid: job.metadata.uid ?? '', completed: endOf(job)?.kind === 'complete' });
+  attempt.remember({ jobUid: job.metadata.uid ?? '', completed: jobEndOf(job)?.kind === 'complete' });
   const ended = Date.parse(endTime(job) ?? '');
   const since = Number.isNaN(ended) ? 0 : Math.ceil((attempt.kube.now() - ended) / 1000);
   const ttl = Math.max(ttlSeconds, since + MIN_TTL_SECONDS);

@@ -5,15 +5,15 @@ import type { ObjectReference } from '../../../../api/core/schema.js';
 import { isRetryable, KubeError } from '../../../../kube/error.js';
 import { undoneUid } from '../../../../workflows/plan/contract.js';
 import type { Attempt } from '../../attempt/handler.js';
-import { isLive, podsOf } from './job-state.js';
+import { isLivePod, listJobPods } from './job-state.js';
 import type { Job, Pod } from './job-state.js';
-import { namespaceOf, planJob } from './job-template.js';
+import { renderJobNamespace, planJob } from './job-template.js';
 import { isMarkedBy } from '../../objects/marks.js';
 
 type Direction = 'forward' | 'undo';
 
 /** Identifies a deleted Job from its pods, or from what an earlier attempt remembered. */
-export async function formerJob(
+export async function findDeletedJob(
   attempt: Attempt,
   find: (signal: AbortSignal) => Promise<Pod[]>,
 ): Promise<Job | undefined> {
@@ -28,16 +28,16 @@ export async function formerJob(
     const plan = planJob(block, attempt);
     return 'kind' in plan ? undefined : plan.job;
   }
-  const namespace = namespaceOf(block, attempt);
+  const namespace = renderJobNamespace(block, attempt);
   const [owner] = ownersOf(pods, namespace);
   if (owner !== undefined) return owner;
   const { jobName: name, jobUid: uid } = attempt.remembered ?? {};
   if (typeof name !== 'string' || typeof uid !== 'string') return undefined;
-  return jobAt({ name, namespace, uid });
+  return jobStub({ name, namespace, uid });
 }
 
 /** The label selector and key that identify the action's objects across all rounds. */
-function marksOf(attempt: Attempt, direction: Direction): { labelSelector: string; key: string } {
+function actionMarks(attempt: Attempt, direction: Direction): { labelSelector: string; key: string } {
   const { run: identity, at } = attempt.task;
   // An undo uses the marks of the run that created the Job.
   const uid = direction === attempt.task.direction ? identity.uid : undoneUid(identity);
@@ -48,13 +48,13 @@ function marksOf(attempt: Attempt, direction: Direction): { labelSelector: strin
 }
 
 /** Lists the action's Jobs from all rounds, oldest first. */
-export async function findJobs(attempt: Attempt, direction: Direction): Promise<Job[]> {
+export async function findActionJobs(attempt: Attempt, direction: Direction): Promise<Job[]> {
   const { job: block } = attempt.action;
   if (block === undefined) return [];
-  const { labelSelector, key } = marksOf(attempt, direction);
+  const { labelSelector, key } = actionMarks(attempt, direction);
   const { items } = await attempt.kube.list<Job>(
     { apiVersion: 'batch/v1', kind: 'Job' },
-    { namespace: namespaceOf(block, attempt), labelSelector, signal: attempt.signal },
+    { namespace: renderJobNamespace(block, attempt), labelSelector, signal: attempt.signal },
   );
   return items
     .filter((job) => isMarkedBy(job, key))
@@ -65,51 +65,51 @@ export async function findJobs(attempt: Attempt, direction: Direction): Promise<
  * Lists the action's pods from all rounds. Pods of Jobs created by an older release have no marks, so they are found
  * through their Job.
  */
-export async function findPods(
+export async function findActionPods(
   attempt: Attempt,
   jobs: readonly Job[],
   { direction, signal }: { direction: Direction; signal: AbortSignal },
 ): Promise<Pod[]> {
   const { job: block } = attempt.action;
   if (block === undefined) return [];
-  const { labelSelector, key } = marksOf(attempt, direction);
+  const { labelSelector, key } = actionMarks(attempt, direction);
   const { items } = await attempt.kube.list<Pod>(
     { apiVersion: 'v1', kind: 'Pod' },
-    { namespace: namespaceOf(block, attempt), labelSelector, signal },
+    { namespace: renderJobNamespace(block, attempt), labelSelector, signal },
   );
-  const others = await Promise.all(jobs.map((job) => podsOf(attempt.kube, job, { signal })));
+  const others = await Promise.all(jobs.map((job) => listJobPods(attempt.kube, job, { signal })));
   const found = [...items.filter((pod) => isMarkedBy(pod, key)), ...others.flat()];
   return [...new Map(found.map((pod) => [pod.metadata.uid, pod])).values()];
 }
 
 /** Finds Jobs, possibly deleted, that the action has not recorded but whose pods are still running. */
-export async function orphanedJobs(
+export async function findJobsOfOrphanedPods(
   attempt: Attempt,
   jobs: readonly Job[],
   direction: Direction,
 ): Promise<Job[]> {
-  const { labelSelector, key } = marksOf(attempt, direction);
+  const { labelSelector, key } = actionMarks(attempt, direction);
   const known = new Set(jobs.map(({ metadata }) => metadata.uid));
-  const found = await jobsOfPods(attempt, labelSelector, (pod) => isMarkedBy(pod, key));
+  const found = await findJobsOfLivePods(attempt, labelSelector, (pod) => isMarkedBy(pod, key));
   return found.filter(({ metadata }) => !known.has(metadata.uid));
 }
 
 /** Finds the Jobs that own the running pods matching a label selector. Returns none if listing pods is forbidden. */
-export async function jobsOfPods(
+export async function findJobsOfLivePods(
   attempt: Attempt,
   labelSelector: string,
-  isMeant: (pod: Pod) => boolean = () => true,
+  matches: (pod: Pod) => boolean = () => true,
 ): Promise<Job[]> {
   const { job: block } = attempt.action;
   if (block === undefined) return [];
-  const namespace = namespaceOf(block, attempt);
+  const namespace = renderJobNamespace(block, attempt);
   try {
     const { items } = await attempt.kube.list<Pod>(
       { apiVersion: 'v1', kind: 'Pod' },
       { namespace, labelSelector, signal: attempt.signal },
     );
     return ownersOf(
-      items.filter((pod) => isLive(pod) && isMeant(pod)),
+      items.filter((pod) => isLivePod(pod) && matches(pod)),
       namespace,
     );
   } catch (error) {
@@ -122,14 +122,14 @@ function ownersOf(pods: readonly Pod[], namespace: string): Job[] {
   const owners = pods
     .flatMap(({ metadata }) => metadata.ownerReferences ?? [])
     .filter(({ kind }) => kind === 'Job');
-  return [...new Map(owners.map(({ name, uid }) => [uid, jobAt({ name, namespace, uid })])).values()];
+  return [...new Map(owners.map(({ name, uid }) => [uid, jobStub({ name, namespace, uid })])).values()];
 }
 
 /** Builds a Job stub from a reference in status. */
-export const fromReference = ({ name, namespace, uid }: ObjectReference): Job =>
-  jobAt({ name, namespace: namespace ?? 'default', uid });
+export const jobFromReference = ({ name, namespace, uid }: ObjectReference): Job =>
+  jobStub({ name, namespace: namespace ?? 'default', uid });
 
-const jobAt = ({ uid, ...named }: { name: string; namespace: string; uid?: string | undefined }): Job => ({
+const jobStub = ({ uid, ...named }: { name: string; namespace: string; uid?: string | undefined }): Job => ({
   apiVersion: 'batch/v1',
   kind: 'Job',
   metadata: { ...named, ...(uid !== undefined && { uid }) },

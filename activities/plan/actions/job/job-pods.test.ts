@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { KubeError } from '../../../../kube/error.js';
-import { awaitPods, fateOf, graceOf } from './job-pods.js';
+import { waitForPodsToStop, describeJobFate, gracePeriodMs } from './job-pods.js';
 import type { PodsWait, StopCause } from './job-pods.js';
-import type { PodsEnd } from '../../attempt/handler.js';
+import type { PodsStopState } from '../../attempt/handler.js';
 import type { Pod } from './job-state.js';
 
 const pod = (name: string, phase: string, deletedSecondsAgo?: number): Pod => ({
@@ -17,77 +17,77 @@ const pod = (name: string, phase: string, deletedSecondsAgo?: number): Pod => ({
   status: { phase },
 });
 
-type Look = Pod[] | KubeError;
+type PollResult = Pod[] | KubeError;
 
-interface Watched {
-  end: PodsEnd;
-  looks: number;
-  said: string[];
+interface WaitResult {
+  end: PodsStopState;
+  polls: number;
+  messages: string[];
 }
 
 /** Waits for pods. Each poll returns the next of the given results, and the last one repeats. */
 async function wait(
-  looks: Look[],
-  options: Partial<Omit<PodsWait, 'shown' | 'find' | 'say'>> = {},
-): Promise<Watched> {
-  const said: string[] = [];
+  polls: PollResult[],
+  options: Partial<Omit<PodsWait, 'shown' | 'find' | 'report'>> = {},
+): Promise<WaitResult> {
+  const messages: string[] = [];
   let taken = 0;
-  const end = await awaitPods({
+  const end = await waitForPodsToStop({
     shown: 'Job shop/j',
     fate: 'was deleted because its action was cancelled',
     now: Date.now,
     find: () => {
-      const look = looks[Math.min(taken, looks.length - 1)] ?? [];
+      const poll = polls[Math.min(taken, polls.length - 1)] ?? [];
       taken += 1;
-      return look instanceof KubeError ? Promise.reject(look) : Promise.resolve(look);
+      return poll instanceof KubeError ? Promise.reject(poll) : Promise.resolve(poll);
     },
     stoppedAt: Date.now(),
     graceMs: 30_000,
     waitMs: 300_000,
-    say: (message) => {
-      said.push(message);
+    report: (message) => {
+      messages.push(message);
     },
     signal: AbortSignal.timeout(5_000),
     ...options,
   });
-  return { end, looks: taken, said };
+  return { end, polls: taken, messages };
 }
 
 const forbidden = new KubeError('pods is forbidden', { code: 403, reason: 'Forbidden' });
-const away = new KubeError('away', { code: 503, reason: 'HTTP503' });
+const unavailable = new KubeError('away', { code: 503, reason: 'HTTP503' });
 
 describe('waiting for the pods of a stopped Job', () => {
   it('returns immediately if all pods have terminated', async () => {
     expect(await wait([[pod('a', 'Failed', 0), pod('b', 'Succeeded')]])).toMatchObject({
       end: { kind: 'quiet' },
-      looks: 1,
+      polls: 1,
     });
   });
 
   it('polls twice if there are no pods, because a new Job may still create one', async () => {
     expect(await wait([[], [pod('late', 'Running')], []])).toMatchObject({
       end: { kind: 'quiet' },
-      looks: 3,
-      said: [expect.stringContaining('pod shop/late on node n1')],
+      polls: 3,
+      messages: [expect.stringContaining('pod shop/late on node n1')],
     });
-    expect(await wait([[]])).toMatchObject({ end: { kind: 'quiet' }, looks: 2 });
+    expect(await wait([[]])).toMatchObject({ end: { kind: 'quiet' }, polls: 2 });
   });
 
   it('keeps waiting while a pod is Terminating, and reports the pod', async () => {
-    const { end, said } = await wait([[pod('a', 'Running', 0), pod('b', 'Failed')], []]);
+    const { end, messages } = await wait([[pod('a', 'Running', 0), pod('b', 'Failed')], []]);
     expect(end).toEqual({ kind: 'quiet' });
-    expect(said).toEqual([
+    expect(messages).toEqual([
       'Job shop/j was deleted because its action was cancelled; waiting for its pods to terminate: pod shop/a on node n1',
     ]);
   });
 
   it('gives up when the wait after the grace period expires, and lists the pods and nodes [S3.27]', async () => {
-    const { end, looks } = await wait([[pod('a', 'Running', 11)]], { waitMs: 10_000 });
-    expect(looks).toBe(1);
+    const { end, polls: polls } = await wait([[pod('a', 'Running', 11)]], { waitMs: 10_000 });
+    expect(polls).toBe(1);
     expect(end).toMatchObject({
       kind: 'unconfirmed',
       places: ['pod shop/a on node n1'],
-      said: expect.stringMatching(/^StopUnconfirmed: .*10s after their grace.*pod shop\/a on node n1/),
+      message: expect.stringMatching(/^StopUnconfirmed: .*10s after their grace.*pod shop\/a on node n1/),
     });
   });
 
@@ -122,20 +122,20 @@ describe('waiting for the pods of a stopped Job', () => {
   });
 
   it('keeps waiting through an API server outage', async () => {
-    expect(await wait([away, [pod('a', 'Running', 0)], [pod('a', 'Failed', 0)]])).toMatchObject({
+    expect(await wait([unavailable, [pod('a', 'Running', 0)], [pod('a', 'Failed', 0)]])).toMatchObject({
       end: { kind: 'quiet' },
-      looks: 3,
-      said: [expect.stringContaining('cannot be read: away'), expect.stringContaining('pod shop/a')],
+      polls: 3,
+      messages: [expect.stringContaining('cannot be read: away'), expect.stringContaining('pod shop/a')],
     });
   });
 
   it("waits for the template's grace period if listing pods is forbidden [S3.27]", async () => {
-    const { end, said } = await wait([forbidden], { graceMs: 600 });
-    expect(said[0]).toContain('waits for their grace period');
+    const { end, messages } = await wait([forbidden], { graceMs: 600 });
+    expect(messages[0]).toContain('waits for their grace period');
     expect(end).toMatchObject({
       kind: 'unconfirmed',
       places: ['Job shop/j'],
-      said: expect.stringContaining('pods is forbidden'),
+      message: expect.stringContaining('pods is forbidden'),
     });
   });
 
@@ -143,7 +143,7 @@ describe('waiting for the pods of a stopped Job', () => {
     const signal = AbortSignal.timeout(50);
     expect((await wait([[pod('a', 'Running', 0)]], { signal })).end).toMatchObject({
       kind: 'waiting',
-      said: expect.stringContaining('pod shop/a'),
+      message: expect.stringContaining('pod shop/a'),
     });
   });
 });
@@ -183,29 +183,29 @@ describe('the description of what happened to a Job', () => {
     ],
     [{ kind: 'unknown' }, 'was deleted', 'is gone'],
   ])('covers $kind', (cause, deleted, gone) => {
-    expect(fateOf(cause, false)).toBe(deleted);
-    expect(fateOf(cause, true)).toBe(gone);
+    expect(describeJobFate(cause, false)).toBe(deleted);
+    expect(describeJobFate(cause, true)).toBe(gone);
   });
 
   it('appears in every message while waiting for its pods', async () => {
     const fate = 'was deleted to undo its action';
-    const { end, said } = await wait([away, [pod('a', 'Running', 0)], [pod('a', 'Running', 11)]], {
+    const { end, messages } = await wait([unavailable, [pod('a', 'Running', 0)], [pod('a', 'Running', 11)]], {
       fate,
       waitMs: 10_000,
     });
     const hidden = await wait([forbidden], { fate, graceMs: 600 });
     const unknown = await wait([[]], { fate, signal: AbortSignal.timeout(50) });
-    const ends = [end, hidden.end, unknown.end].map((one) => ('said' in one ? one.said : ''));
-    const all = new Set([...said, ...hidden.said, ...ends]);
+    const ends = [end, hidden.end, unknown.end].map((one) => ('message' in one ? one.message : ''));
+    const all = new Set([...messages, ...hidden.messages, ...ends]);
     expect(all.size).toBe(6);
     for (const one of all) expect(one).toContain(`Job shop/j ${fate}`);
   });
 });
 
-describe('graceOf', () => {
+describe('gracePeriodMs', () => {
   it("returns the pod's grace period, or the Kubernetes default", () => {
-    expect(graceOf({ terminationGracePeriodSeconds: 0 })).toBe(0);
-    expect(graceOf({})).toBe(30_000);
-    expect(graceOf(undefined)).toBe(30_000);
+    expect(gracePeriodMs({ terminationGracePeriodSeconds: 0 })).toBe(0);
+    expect(gracePeriodMs({})).toBe(30_000);
+    expect(gracePeriodMs(undefined)).toBe(30_000);
   });
 });

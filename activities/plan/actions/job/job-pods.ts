@@ -1,9 +1,9 @@
 /** Confirms that a Job's pods, which outlive the Job, have really stopped (S3.26, S3.27). */
-import type { PodsEnd } from '../../attempt/handler.js';
+import type { PodsStopState } from '../../attempt/handler.js';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatDuration } from '../../../../api/core/duration.js';
 import { isRetryable, KubeError } from '../../../../kube/error.js';
-import { isLive } from './job-state.js';
+import { isLivePod } from './job-state.js';
 import type { Pod } from './job-state.js';
 
 const POD_POLL_MS = 500;
@@ -14,14 +14,14 @@ export const STOP_WAIT_MS = 300_000;
 const MAX_NAMED = 20;
 
 /** The result of one poll. `none` means that there are no pods at all, not even terminated ones. */
-type Look = Exclude<PodsEnd, { kind: 'quiet' }> | { kind: 'quiet'; none: boolean };
+type PollResult = Exclude<PodsStopState, { kind: 'quiet' }> | { kind: 'quiet'; none: boolean };
 
 /**
  * Why a Job is no longer running.
  * - `interrupted`: its action ended without a result.
  * - `stageEnded`: its stage was terminated externally.
  * - `displaced`: it was left by an earlier run and blocked a hook.
- * - `disappeared`: it is gone, although Drover did not delete it.
+ * - `handleDeletedJob`: it is gone, although Drover did not delete it.
  * - `unknown`: the run was started by an older release, which does not record the cause.
  */
 export type StopCause =
@@ -35,7 +35,7 @@ export type StopCause =
  *
  * @param isGone whether the Job was already gone when Drover tried to delete it
  */
-export function fateOf(cause: StopCause, isGone: boolean): string {
+export function describeJobFate(cause: StopCause, isGone: boolean): string {
   const because = (why: string): string => (isGone ? `is gone, ${why}` : `was deleted because ${why}`);
   switch (cause.kind) {
     case 'cancelled':
@@ -61,7 +61,7 @@ export function fateOf(cause: StopCause, isGone: boolean): string {
 export interface PodsWait {
   /** The Job as shown in messages: `Job namespace/name`. */
   shown: string;
-  /** What happened to the Job. See {@link fateOf}. */
+  /** What happened to the Job. See {@link describeJobFate}. */
   fate: string;
   find: (signal: AbortSignal) => Promise<Pod[]>;
   /** The API server's time in Unix milliseconds. Pod deletion timestamps use this clock. */
@@ -72,12 +72,12 @@ export interface PodsWait {
   graceMs: number;
   /** How long to wait for pods after their grace period. */
   waitMs: number;
-  say: (message: string) => void;
+  report: (message: string) => void;
   signal: AbortSignal;
 }
 
 /** `terminationGracePeriodSeconds` of a pod's spec, in milliseconds. */
-export function graceOf(spec: unknown): number {
+export function gracePeriodMs(spec: unknown): number {
   const { terminationGracePeriodSeconds: seconds } = (spec ?? {}) as {
     terminationGracePeriodSeconds?: unknown;
   };
@@ -85,13 +85,13 @@ export function graceOf(spec: unknown): number {
 }
 
 /** Waits until all pods are gone or terminal, the wait times out, or the signal is aborted. */
-export async function awaitPods(wait: PodsWait): Promise<PodsEnd> {
+export async function waitForPodsToStop(wait: PodsWait): Promise<PodsStopState> {
   const { shown, fate, signal } = wait;
-  let said = `${shown} ${fate}; it is not yet known whether its pods are gone`;
+  let message = `${shown} ${fate}; it is not yet known whether its pods are gone`;
   // The Job controller may not have observed the delete yet, so a newly created Job may still get a pod.
   let isSure = false;
   while (!signal.aborted) {
-    const seen = await look(wait);
+    const seen = await pollPods(wait);
     switch (seen.kind) {
       case 'quiet':
         if (isSure || !seen.none) return { kind: 'quiet' };
@@ -99,62 +99,62 @@ export async function awaitPods(wait: PodsWait): Promise<PodsEnd> {
       case 'unconfirmed':
         return seen;
       case 'waiting':
-        ({ said } = seen);
-        wait.say(said);
+        ({ message } = seen);
+        wait.report(message);
     }
     isSure = true;
     await sleep(POD_POLL_MS, undefined, { signal }).catch(() => undefined);
   }
-  return { kind: 'waiting', said };
+  return { kind: 'waiting', message };
 }
 
-async function look(wait: PodsWait): Promise<Look> {
+async function pollPods(wait: PodsWait): Promise<PollResult> {
   const { shown } = wait;
-  const told = `${shown} ${wait.fate}`;
+  const prefix = `${shown} ${wait.fate}`;
   try {
     const found = await wait.find(wait.signal);
-    const pods = found.filter(isLive);
+    const pods = found.filter(isLivePod);
     if (pods.length === 0) return { kind: 'quiet', none: found.length === 0 };
-    const places = pods.map(placeOf);
-    if (pods.some((pod) => wait.now() < endOfWait(pod, wait))) {
+    const podNames = pods.map(describePod);
+    if (pods.some((pod) => wait.now() < waitDeadline(pod, wait))) {
       return {
         kind: 'waiting',
-        said: `${told}; waiting for its pods to terminate: ${listed(places)}`,
+        message: `${prefix}; waiting for its pods to terminate: ${formatList(podNames)}`,
       };
     }
     return {
       kind: 'unconfirmed',
-      places: places.slice(0, MAX_NAMED),
-      said: `StopUnconfirmed: ${told}, but these pods still exist ${formatDuration(wait.waitMs)} after their grace period: ${listed(places)}; make sure that they have stopped before starting a replacement`,
+      places: podNames.slice(0, MAX_NAMED),
+      message: `StopUnconfirmed: ${prefix}, but these pods still exist ${formatDuration(wait.waitMs)} after their grace period: ${formatList(podNames)}; make sure that they have stopped before starting a replacement`,
     };
   } catch (error) {
     if (wait.signal.aborted || isRetryable(error)) {
       const why = error instanceof KubeError ? `: ${error.message}` : '';
-      return { kind: 'waiting', said: `${told}; its pods cannot be read${why}` };
+      return { kind: 'waiting', message: `${prefix}; its pods cannot be read${why}` };
     }
     if (!(error instanceof KubeError)) throw error;
     // Without permission to list pods, the only thing known is how long they may take to stop.
     const hidden = `listing its pods is not permitted (${error.message})`;
     return wait.now() < wait.stoppedAt + wait.graceMs
-      ? { kind: 'waiting', said: `${told}; ${hidden}, so the action waits for their grace period` }
+      ? { kind: 'waiting', message: `${prefix}; ${hidden}, so the action waits for their grace period` }
       : {
           kind: 'unconfirmed',
           places: [shown],
-          said: `StopUnconfirmed: ${told}, but ${hidden}; make sure that they have stopped before starting a replacement`,
+          message: `StopUnconfirmed: ${prefix}, but ${hidden}; make sure that they have stopped before starting a replacement`,
         };
   }
 }
 
 /** A pod's deletionTimestamp already includes its grace period. */
-function endOfWait({ metadata, spec }: Pod, { stoppedAt, waitMs }: PodsWait): number {
+function waitDeadline({ metadata, spec }: Pod, { stoppedAt, waitMs }: PodsWait): number {
   const deleted = Date.parse(metadata.deletionTimestamp ?? '');
-  return (Number.isNaN(deleted) ? stoppedAt + graceOf(spec) : deleted) + waitMs;
+  return (Number.isNaN(deleted) ? stoppedAt + gracePeriodMs(spec) : deleted) + waitMs;
 }
 
-function placeOf({ metadata, spec }: Pod): string {
+function describePod({ metadata, spec }: Pod): string {
   const node = spec?.nodeName;
   return `pod ${metadata.namespace ?? 'default'}/${metadata.name}${node === undefined ? '' : ` on node ${node}`}`;
 }
 
-const listed = (places: string[]): string =>
+const formatList = (places: string[]): string =>
   `${places.slice(0, MAX_NAMED).join(', ')}${places.length > MAX_NAMED ? `, and ${places.length - MAX_NAMED} more` : ''}`;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
-import { explainPods, isLive, podsOf, troubleOf } from './job-state.js';
+import { explainPodFailure, isLivePod, listJobPods, explainBlockedPods } from './job-state.js';
 import type { Job, Pod } from './job-state.js';
 
 const job: Job = { metadata: { name: 'j', namespace: 'shop', uid: 'u' } };
@@ -53,17 +53,17 @@ describe('why the pods of a Job are not running [S3.28]', () => {
       },
       'pod j-1, container c is waiting: CrashLoopBackOff',
     ],
-  ])('is reported from %s, both while waiting and at the end', async (_who, status, said) => {
+  ])('is reported from %s, both while waiting and at the end', async (_source, status, expected) => {
     const kube = api([podOf({ phase: 'Succeeded' }), podOf(status)]);
-    expect(await troubleOf(kube, job)).toBe(said);
-    expect(await explainPods(api([podOf(status)]), job)).toBe(said);
+    expect(await explainBlockedPods(kube, job)).toBe(expected);
+    expect(await explainPodFailure(api([podOf(status)]), job)).toBe(expected);
   });
 
   it('is empty while a pod is starting, and if listing pods is forbidden', async () => {
     const starting = podOf({ phase: 'Pending', containerStatuses: [waiting('ContainerCreating')] });
-    expect(await troubleOf(api([starting]), job)).toBe('');
+    expect(await explainBlockedPods(api([starting]), job)).toBe('');
     const forbidden = new KubeError('no', { code: 403, reason: 'Forbidden' });
-    expect(await troubleOf(api(forbidden), job)).toBe('');
+    expect(await explainBlockedPods(api(forbidden), job)).toBe('');
   });
 });
 
@@ -76,6 +76,6 @@ it('finds a running pod that is listed after 100 terminated pods', async () => {
     list: (_type: unknown, { limit = Infinity }: { limit?: number }) =>
       Promise.resolve({ items: pods.slice(0, limit) }),
   } as unknown as KubeClient;
-  const found = await podsOf(kube, job, { signal: AbortSignal.timeout(1000) });
-  expect(found.filter(isLive)).toHaveLength(1);
+  const found = await listJobPods(kube, job, { signal: AbortSignal.timeout(1000) });
+  expect(found.filter(isLivePod)).toHaveLength(1);
 });

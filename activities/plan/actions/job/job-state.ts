@@ -24,7 +24,7 @@ export type JobEnd = { kind: 'complete' } | { kind: 'failed'; reason: string; me
  * Returns how a Job finished, based on the `Complete` and `Failed` conditions. The interim conditions that precede them
  * do not count.
  */
-export function endOf(job: Job): JobEnd | undefined {
+export function jobEndOf(job: Job): JobEnd | undefined {
   for (const condition of job.status?.conditions ?? []) {
     if (condition.status !== 'True') continue;
     if (condition.type === 'Complete') return { kind: 'complete' };
@@ -58,10 +58,10 @@ interface ContainerStatus {
 
 const LOG_LINES = 10;
 const LOG_BYTES = 2000;
-const LOOK_MS = 3000;
+const DIAGNOSIS_TIMEOUT_MS = 3000;
 
 /** Enough pods to diagnose a Job. */
-const SAMPLE = 100;
+const POD_SAMPLE_SIZE = 100;
 
 /**
  * Lists a Job's pods.
@@ -69,7 +69,7 @@ const SAMPLE = 100;
  * @param options.limit maximum number of pods; unlimited by default, because a subset cannot show whether the Job has
  *   stopped
  */
-export async function podsOf(
+export async function listJobPods(
   kube: KubeClient,
   job: Job,
   { signal, limit }: { signal: AbortSignal; limit?: number },
@@ -90,48 +90,51 @@ export async function podsOf(
  * Explains in one line why a Job's pods failed, including the last log lines. Best effort: takes at most a few seconds,
  * and returns an empty string if nothing is found.
  */
-export async function explainPods(kube: KubeClient, job: Job): Promise<string> {
-  const signal = AbortSignal.timeout(LOOK_MS);
+export async function explainPodFailure(kube: KubeClient, job: Job): Promise<string> {
+  const signal = AbortSignal.timeout(DIAGNOSIS_TIMEOUT_MS);
   try {
-    const pods = await podsOf(kube, job, { signal, limit: SAMPLE });
+    const pods = await listJobPods(kube, job, { signal, limit: POD_SAMPLE_SIZE });
     const newestFirst = pods.sort((a, b) =>
       (b.metadata.creationTimestamp ?? '').localeCompare(a.metadata.creationTimestamp ?? ''),
     );
     const pod = newestFirst.find(({ status }) => status?.phase === 'Failed') ?? newestFirst[0];
     if (pod === undefined) return '';
-    const { said, container } = describePod(pod);
+    const { summary, container } = describePod(pod);
     const log = container === undefined ? '' : await lastLines(kube, pod, container, signal);
-    return `${said}${log === '' ? '' : `; last log lines: ${log}`}`;
+    return `${summary}${log === '' ? '' : `; last log lines: ${log}`}`;
   } catch {
     return '';
   }
 }
 
 /** Whether a pod may still be running. A terminal pod can remain for a while after its Job is deleted. */
-export const isLive = ({ status }: Pod): boolean =>
+export const isLivePod = ({ status }: Pod): boolean =>
   status?.phase !== 'Succeeded' && status?.phase !== 'Failed';
 
 /** Waiting reasons that resolve on their own. */
-const ORDINARY = new Set(['ContainerCreating', 'PodInitializing']);
+const TRANSIENT_WAIT_REASONS = new Set(['ContainerCreating', 'PodInitializing']);
 
 /**
  * Explains why a Job's pods are not running, quoting the scheduler or the kubelet. Best effort: returns an empty string
  * if nothing is found.
  */
-export async function troubleOf(kube: KubeClient, job: Job): Promise<string> {
+export async function explainBlockedPods(kube: KubeClient, job: Job): Promise<string> {
   try {
-    const pods = (await podsOf(kube, job, { signal: AbortSignal.timeout(LOOK_MS), limit: SAMPLE })).filter(
-      isLive,
-    );
-    const told = pods.map((pod) => waitingOf(pod)).find((said) => said !== undefined);
-    return told ?? '';
+    const pods = (
+      await listJobPods(kube, job, {
+        signal: AbortSignal.timeout(DIAGNOSIS_TIMEOUT_MS),
+        limit: POD_SAMPLE_SIZE,
+      })
+    ).filter(isLivePod);
+    const message = pods.map((pod) => describeBlockedPod(pod)).find((summary) => summary !== undefined);
+    return message ?? '';
   } catch {
     return '';
   }
 }
 
 /** Describes what blocks a pod, ignoring transient startup states. */
-function waitingOf({ metadata, status }: Pod): string | undefined {
+function describeBlockedPod({ metadata, status }: Pod): string | undefined {
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   if (scheduled?.status === 'False') {
     const why = [scheduled.reason, scheduled.message].filter(Boolean).join(': ');
@@ -140,13 +143,13 @@ function waitingOf({ metadata, status }: Pod): string | undefined {
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   for (const { name, state } of containers) {
     const { reason, message } = state?.waiting ?? {};
-    if (reason === undefined || ORDINARY.has(reason)) continue;
+    if (reason === undefined || TRANSIENT_WAIT_REASONS.has(reason)) continue;
     return `pod ${metadata.name}, container ${name} is waiting: ${[reason, message].filter(Boolean).join(': ')}`;
   }
   return undefined;
 }
 
-function describePod(pod: Pod): { said: string; container?: string } {
+function describePod(pod: Pod): { summary: string; container?: string } {
   const { status } = pod;
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   const failed = containers.find(({ state }) => (state?.terminated?.exitCode ?? 0) !== 0);
@@ -154,7 +157,7 @@ function describePod(pod: Pod): { said: string; container?: string } {
     const { exitCode, reason, message } = failed.state.terminated;
     const why = [reason, message?.trim()].filter(Boolean).join(': ');
     return {
-      said: `pod ${pod.metadata.name}, container ${failed.name} exited ${exitCode}${why === '' ? '' : ` (${why})`}`,
+      summary: `pod ${pod.metadata.name}, container ${failed.name} exited ${exitCode}${why === '' ? '' : ` (${why})`}`,
       container: failed.name,
     };
   }
@@ -162,14 +165,14 @@ function describePod(pod: Pod): { said: string; container?: string } {
   if (waiting?.state?.waiting !== undefined) {
     const { reason, message } = waiting.state.waiting;
     return {
-      said: `pod ${pod.metadata.name}, container ${waiting.name} is waiting: ${[reason, message].filter(Boolean).join(': ')}`,
+      summary: `pod ${pod.metadata.name}, container ${waiting.name} is waiting: ${[reason, message].filter(Boolean).join(': ')}`,
     };
   }
-  const trouble = waitingOf(pod);
-  if (trouble !== undefined) return { said: trouble };
+  const blocked = describeBlockedPod(pod);
+  if (blocked !== undefined) return { summary: blocked };
   const why =
     [status?.reason, status?.message].filter(Boolean).join(': ') || (status?.phase ?? 'in an unknown phase');
-  return { said: `pod ${pod.metadata.name}: ${why}` };
+  return { summary: `pod ${pod.metadata.name}: ${why}` };
 }
 
 async function lastLines(

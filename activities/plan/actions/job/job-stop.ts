@@ -4,14 +4,20 @@ import { formatDuration } from '../../../../api/core/duration.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { KubeError } from '../../../../kube/error.js';
 import { PODS_REMAIN } from '../../attempt/handler.js';
-import type { Attempt, AttemptResult, Memo, PodsEnd } from '../../attempt/handler.js';
-import { conclude, outputsOf, show } from './job-conclude.js';
-import { findJobs, findPods, formerJob, fromReference, orphanedJobs } from './job-find.js';
-import { awaitPods, fateOf, graceOf, STOP_WAIT_MS } from './job-pods.js';
+import type { Attempt, AttemptResult, Memo, PodsStopState } from '../../attempt/handler.js';
+import { concludeJob, jobOutputs, describeJob } from './job-conclude.js';
+import {
+  findActionJobs,
+  findActionPods,
+  findDeletedJob,
+  jobFromReference,
+  findJobsOfOrphanedPods,
+} from './job-find.js';
+import { waitForPodsToStop, describeJobFate, gracePeriodMs, STOP_WAIT_MS } from './job-pods.js';
 import type { StopCause } from './job-pods.js';
-import { endOf, explainPods, keyOfJob, podsOf } from './job-state.js';
+import { jobEndOf, explainPodFailure, keyOfJob, listJobPods } from './job-state.js';
 import type { Job, Pod } from './job-state.js';
-import { deleteJob, SUSPENDED } from './job-wait.js';
+import { deleteJob, JOB_SUSPENDED_MESSAGE } from './job-wait.js';
 import type { JobDeletion } from './job-wait.js';
 import { fromKubeError } from '../../../core/kube-errors.js';
 
@@ -21,28 +27,42 @@ import { fromKubeError } from '../../../core/kube-errors.js';
 const STOP_MS = 25_000;
 
 /** Adds the pods that may still be running to the outputs. */
-export const withPlaces = (outputs: ActionOutputs, pods: PodsEnd): ActionOutputs =>
+export const withUnconfirmedPods = (outputs: ActionOutputs, pods: PodsStopState): ActionOutputs =>
   pods.kind === 'unconfirmed' ? { ...outputs, stopUnconfirmed: pods.places } : outputs;
 
 /** How a Job was stopped. Used in messages while waiting for its pods. */
-export interface Ending {
+export interface JobStopContext {
   cause: StopCause;
   /** Whether the Job was already gone when Drover tried to delete it. */
   isGone: boolean;
   signal: AbortSignal;
 }
 
-export const podsAfter = (job: Job, attempt: Attempt, ending: Ending): Promise<PodsEnd> =>
-  waitFor(attempt, { ...ending, job, find: (cut) => podsOf(attempt.kube, job, { signal: cut }) });
+export const waitForPodsOfDeletedJob = (
+  job: Job,
+  attempt: Attempt,
+  stopContext: JobStopContext,
+): Promise<PodsStopState> =>
+  waitFor(attempt, {
+    ...stopContext,
+    job,
+    find: (abort) => listJobPods(attempt.kube, job, { signal: abort }),
+  });
 
 function waitFor(
   attempt: Attempt,
-  { job, find, cause, isGone, signal }: Ending & { job: Job; find: (signal: AbortSignal) => Promise<Pod[]> },
-): Promise<PodsEnd> {
+  {
+    job,
+    find,
+    cause,
+    isGone,
+    signal,
+  }: JobStopContext & { job: Job; find: (signal: AbortSignal) => Promise<Pod[]> },
+): Promise<PodsStopState> {
   const memo = attempt.remembered;
   // A long wait spans several attempts. Each resumes with the previous attempt's progress, last message and start time.
   const stoppedAt = typeof memo?.stoppedAt === 'number' ? memo.stoppedAt : attempt.kube.now();
-  const deleted = deletedMark(job);
+  const deleted = deletedMemoKey(job);
   const wasGone = isGone && memo?.[deleted] !== true;
   let kept: Memo = { ...memo, stoppedAt, ...(!wasGone && { [deleted]: true }) };
   const keep = (more: Record<string, string>): void => {
@@ -50,17 +70,17 @@ function waitFor(
     attempt.remember(kept);
   };
   keep({ jobName: job.metadata.name, jobUid: job.metadata.uid ?? '' });
-  return awaitPods({
-    shown: show(job),
-    fate: fateOf(cause, wasGone),
+  return waitForPodsToStop({
+    shown: describeJob(job),
+    fate: describeJobFate(cause, wasGone),
     find,
     now: () => attempt.kube.now(),
     stoppedAt,
-    graceMs: graceOf(job.spec?.template?.spec),
+    graceMs: gracePeriodMs(job.spec?.template?.spec),
     waitMs: attempt.task.stop?.waitMs ?? STOP_WAIT_MS,
-    say(message) {
+    report(message) {
       if (message === memo?.said) return;
-      attempt.say(message);
+      attempt.reportProgress(message);
       if (kept.said !== message) keep({ said: message });
     },
     signal,
@@ -68,32 +88,36 @@ function waitFor(
 }
 
 /** The memo key recording that an attempt deleted a Job, which the next attempt will no longer find. */
-const deletedMark = ({ metadata }: Job): string => `deleted ${metadata.uid ?? metadata.name}`;
+const deletedMemoKey = ({ metadata }: Job): string => `deleted ${metadata.uid ?? metadata.name}`;
 
 /** Stops a Job after a cancellation or timeout. A Job that has completed in the meantime counts as completed. */
-export async function stop(
+export async function stopJob(
   job: Job,
   attempt: Attempt,
   ttlSeconds: number | undefined,
 ): Promise<Exclude<AttemptResult, { kind: 'skipped' }>> {
   const signal = AbortSignal.timeout(STOP_MS);
   const now = await attempt.kube.get<Job>(keyOfJob(job), { signal }).catch(() => undefined);
-  const end = now?.metadata.uid === job.metadata.uid && now !== undefined ? endOf(now) : undefined;
-  if (now !== undefined && end?.kind === 'complete') return conclude(now, end, ttlSeconds, attempt);
+  const end = now?.metadata.uid === job.metadata.uid && now !== undefined ? jobEndOf(now) : undefined;
+  if (now !== undefined && end?.kind === 'complete') return concludeJob(now, end, ttlSeconds, attempt);
 
   const timedOut = attempt.signal.reason === 'timeout';
-  const why = !timedOut ? '' : now?.spec?.suspend === true ? SUSPENDED : await explainPods(attempt.kube, job);
+  const why = !timedOut
+    ? ''
+    : now?.spec?.suspend === true
+      ? JOB_SUSPENDED_MESSAGE
+      : await explainPodFailure(attempt.kube, job);
   const cause: StopCause = timedOut
     ? { kind: 'timedOut', timeoutMs: attempt.task.timeoutMs }
     : { kind: 'cancelled' };
   const { after, pods } = await deleteAndWait(job, attempt, { cause, signal });
   const isOpen = pods === undefined || pods.kind === 'waiting';
-  const outputs = pods === undefined ? outputsOf(job) : withPlaces(outputsOf(job), pods);
+  const outputs = pods === undefined ? jobOutputs(job) : withUnconfirmedPods(jobOutputs(job), pods);
   // While the stop is unfinished, `settle` reports its progress.
   const rest = timedOut && isOpen ? '' : `; ${after}`;
   const message = timedOut
-    ? `${show(job)} did not finish within ${formatDuration(attempt.task.timeoutMs)}${why === '' ? '' : ` (${why})`}${rest}`
-    : `${show(job)}: ${after}`;
+    ? `${describeJob(job)} did not finish within ${formatDuration(attempt.task.timeoutMs)}${why === '' ? '' : ` (${why})`}${rest}`
+    : `${describeJob(job)}: ${after}`;
   if (!timedOut || isOpen) {
     return { kind: 'interrupted', outputs, effect: 'Unknown', message, unsettled: isOpen, isFinal: true };
   }
@@ -104,35 +128,35 @@ export async function stop(
 async function deleteAndWait(
   job: Job,
   attempt: Attempt,
-  { cause, signal }: Omit<Ending, 'isGone'>,
-): Promise<{ after: string; pods?: PodsEnd }> {
+  { cause, signal }: Omit<JobStopContext, 'isGone'>,
+): Promise<{ after: string; pods?: PodsStopState }> {
   let deletion: JobDeletion;
   try {
     deletion = await deleteJob(attempt.kube, job, signal);
-    if (deletion === 'unanswered') return { after: NO_ANSWER };
+    if (deletion === 'unanswered') return { after: API_UNRESPONSIVE };
   } catch (error) {
     return { after: `it could not be deleted: ${errorMessage(error)}` };
   }
   const isGone = deletion === 'gone';
-  const pods = await podsAfter(job, attempt, { cause, isGone, signal });
+  const pods = await waitForPodsOfDeletedJob(job, attempt, { cause, isGone, signal });
   const quiet = isGone ? 'it is gone, and its pods are gone too' : 'it was deleted and its pods are gone';
-  return { after: pods.kind === 'quiet' ? quiet : pods.said, pods };
+  return { after: pods.kind === 'quiet' ? quiet : pods.message, pods };
 }
 
-const NO_ANSWER = 'it could not be deleted because the API server did not respond';
+const API_UNRESPONSIVE = 'it could not be deleted because the API server did not respond';
 
 /**
  * Deletes the Jobs that the forward run created: the recorded Job or, if none was recorded, those with the action's
  * key.
  */
-export async function undo(attempt: Attempt): Promise<AttemptResult> {
+export async function undoJob(attempt: Attempt): Promise<AttemptResult> {
   const recorded = attempt.task.forward?.outputs?.jobRef;
-  const jobs = recorded === undefined ? [] : [fromReference(recorded)];
+  const jobs = recorded === undefined ? [] : [jobFromReference(recorded)];
   // Earlier rounds created their own Jobs.
   if (recorded === undefined || (attempt.task.forward?.round ?? 0) > 0) {
-    const found = await findJobs(attempt, 'forward');
+    const found = await findActionJobs(attempt, 'forward');
     jobs.push(...found.filter(({ metadata }) => metadata.uid !== recorded?.uid));
-    jobs.push(...(await orphanedJobs(attempt, jobs, 'forward')));
+    jobs.push(...(await findJobsOfOrphanedPods(attempt, jobs, 'forward')));
   }
   if (jobs.length === 0) {
     return { kind: 'skipped', reason: 'NothingToUndo', message: 'the action left no Job behind' };
@@ -144,9 +168,9 @@ export async function undo(attempt: Attempt): Promise<AttemptResult> {
     if (deletion === 'unanswered') return notDeleted(job, attempt);
     if (deletion === 'gone') gone.add(job);
   }
-  const unconfirmed: Extract<PodsEnd, { kind: 'unconfirmed' }>[] = [];
+  const unconfirmed: Extract<PodsStopState, { kind: 'unconfirmed' }>[] = [];
   for (const job of jobs) {
-    const pods = await podsAfter(job, attempt, {
+    const pods = await waitForPodsOfDeletedJob(job, attempt, {
       cause: { kind: 'undone' },
       isGone: gone.has(job),
       signal: attempt.signal,
@@ -154,11 +178,20 @@ export async function undo(attempt: Attempt): Promise<AttemptResult> {
     // The action's timeout does not limit how long pods take to stop. `settle` continues the wait, as it does in a
     // forward run.
     if (pods.kind === 'waiting') {
-      return { kind: 'interrupted', effect: 'Unknown', message: pods.said, unsettled: true, isFinal: true };
+      return {
+        kind: 'interrupted',
+        effect: 'Unknown',
+        message: pods.message,
+        unsettled: true,
+        isFinal: true,
+      };
     }
     if (pods.kind === 'unconfirmed') unconfirmed.push(pods);
   }
-  const message = [`${jobs.map(show).join(', ')} deleted`, ...unconfirmed.map(({ said }) => said)].join('; ');
+  const message = [
+    `${jobs.map(describeJob).join(', ')} deleted`,
+    ...unconfirmed.map(({ message }) => message),
+  ].join('; ');
   const stopUnconfirmed = unconfirmed.flatMap(({ places }) => places);
   return {
     kind: 'succeeded',
@@ -171,7 +204,7 @@ function notDeleted(
   job: Job,
   { signal }: Attempt,
 ): Extract<AttemptResult, { kind: 'retry' | 'interrupted' }> {
-  const message = `${show(job)}: ${NO_ANSWER}`;
+  const message = `${describeJob(job)}: ${API_UNRESPONSIVE}`;
   return signal.reason === 'timeout'
     ? { kind: 'retry', reason: 'NotDeleted', message, round: 'Unclear' }
     : { kind: 'interrupted', effect: 'Unknown', message };
@@ -179,30 +212,30 @@ function notDeleted(
 
 /** Resumes an undo. Like any settle, it lasts until the pods have stopped. */
 async function settleUndo(attempt: Attempt): Promise<AttemptResult> {
-  const result = await undo(attempt);
+  const result = await undoJob(attempt);
   return result.kind === 'interrupted' && result.isFinal === true && attempt.signal.reason === 'timeout'
     ? { kind: 'retry', reason: PODS_REMAIN, message: result.message ?? '', round: 'Unclear' }
     : result;
 }
 
 /** Finds the action's Jobs by their marks, deletes them, and waits until their pods have stopped. */
-export async function settle(attempt: Attempt): Promise<AttemptResult> {
+export async function settleJob(attempt: Attempt): Promise<AttemptResult> {
   const { direction } = attempt.task;
   // An automatic undo only deletes, which is idempotent, so it is simply repeated.
   if (direction === 'undo' && attempt.custom !== true) return settleUndo(attempt);
-  const jobs = await findJobs(attempt, direction);
+  const jobs = await findActionJobs(attempt, direction);
   const newest = jobs.at(-1);
-  const end = newest === undefined ? undefined : endOf(newest);
+  const end = newest === undefined ? undefined : jobEndOf(newest);
   if (newest !== undefined && end !== undefined) {
-    const result = await conclude(newest, end, attempt.action.job?.ttlSecondsAfterFinished, attempt);
+    const result = await concludeJob(newest, end, attempt.action.job?.ttlSecondsAfterFinished, attempt);
     return result.kind === 'retry' ? { ...result, kind: 'failed', effect: 'Done' } : result;
   }
   for (const job of jobs) {
-    const left = endOf(job) === undefined ? await remove(job, attempt) : undefined;
+    const left = jobEndOf(job) === undefined ? await remove(job, attempt) : undefined;
     if (left !== undefined) return left;
   }
-  const find = (signal: AbortSignal): Promise<Pod[]> => findPods(attempt, jobs, { direction, signal });
-  const known = newest ?? (await formerJob(attempt, find));
+  const find = (signal: AbortSignal): Promise<Pod[]> => findActionPods(attempt, jobs, { direction, signal });
+  const known = newest ?? (await findDeletedJob(attempt, find));
   if (known === undefined) {
     const message = 'no Job or pod of the action was found';
     return { kind: 'failed', reason: 'Interrupted', message, effect: 'Unknown' };
@@ -210,21 +243,22 @@ export async function settle(attempt: Attempt): Promise<AttemptResult> {
   const pods = await waitFor(attempt, {
     job: known,
     find,
-    cause: causeOf(attempt),
+    cause: stopCauseOf(attempt),
     isGone: jobs.length === 0,
     signal: attempt.signal,
   });
-  const outputs = withPlaces(outputsOf(known), pods);
+  const outputs = withUnconfirmedPods(jobOutputs(known), pods);
   if (pods.kind === 'waiting') {
-    return { kind: 'retry', reason: PODS_REMAIN, message: pods.said, round: 'Unclear', outputs };
+    return { kind: 'retry', reason: PODS_REMAIN, message: pods.message, round: 'Unclear', outputs };
   }
   const fate = jobs.length === 0 ? 'is gone' : 'was deleted';
-  const message = pods.kind === 'quiet' ? `${show(known)} ${fate} and its pods are gone` : pods.said;
+  const message =
+    pods.kind === 'quiet' ? `${describeJob(known)} ${fate} and its pods are gone` : pods.message;
   return { kind: 'failed', reason: 'Interrupted', message, outputs, effect: 'Unknown' };
 }
 
 /** Why the action is being settled, according to its workflow. */
-function causeOf({ task: { stop, timeoutMs } }: Attempt): StopCause {
+function stopCauseOf({ task: { stop, timeoutMs } }: Attempt): StopCause {
   const kind = stop?.because ?? 'unknown';
   return kind === 'timedOut' ? { kind, timeoutMs } : { kind };
 }
@@ -236,15 +270,15 @@ async function remove(
   job: Job,
   attempt: Attempt,
 ): Promise<Extract<AttemptResult, { kind: 'failed' | 'retry' }> | undefined> {
-  const outputs = { ...outputsOf(job), stopUnconfirmed: [show(job)] };
+  const outputs = { ...jobOutputs(job), stopUnconfirmed: [describeJob(job)] };
   try {
     if ((await deleteJob(attempt.kube, job, attempt.signal)) !== 'unanswered') return undefined;
-    const message = `${show(job)}: ${NO_ANSWER}`;
+    const message = `${describeJob(job)}: ${API_UNRESPONSIVE}`;
     return { kind: 'retry', reason: 'NotDeleted', message, round: 'Unclear', outputs };
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
     const failure = fromKubeError(error, { identity: attempt.identity, effect: 'Unknown' });
-    const message = `${show(job)} could not be deleted and may still be running; delete it manually: ${failure.message}`;
+    const message = `${describeJob(job)} could not be deleted and may still be running; delete it manually: ${failure.message}`;
     return { ...failure, message, outputs };
   }
 }

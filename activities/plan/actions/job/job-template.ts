@@ -32,7 +32,7 @@ export interface JobPlan {
  * @throws RenderError for bad placeholders
  */
 export function planJob(block: JobAction, attempt: Attempt): JobPlan | Failed {
-  const namespace = namespaceOf(block, attempt);
+  const namespace = renderJobNamespace(block, attempt);
   const template = renderValue(block.template, attempt.scope) as Record<string, unknown>;
   if (template.kind !== undefined && template.kind !== 'Job') {
     return invalid(`job.template is a ${text(template.kind)}; give the metadata and spec of a batch/v1 Job`);
@@ -57,14 +57,14 @@ export function planJob(block: JobAction, attempt: Attempt): JobPlan | Failed {
       `job.template.metadata.namespace is ${text(own)}, but job.namespace is "${namespace}"; set job.namespace`,
     );
   }
-  const asked = block.ttlSecondsAfterFinished ?? spec.ttlSecondsAfterFinished;
-  const ttlSeconds = typeof asked === 'number' ? asked : undefined;
+  const requestedTtl = block.ttlSecondsAfterFinished ?? spec.ttlSecondsAfterFinished;
+  const ttlSeconds = typeof requestedTtl === 'number' ? requestedTtl : undefined;
   const job = withMarks(
     {
       apiVersion: 'batch/v1',
       kind: 'Job',
       metadata: {
-        ...withHook(metadata, attempt),
+        ...withHookLabel(metadata, attempt),
         name: jobName({
           executionName: attempt.task.run.name,
           actionName: attempt.task.name,
@@ -89,7 +89,7 @@ export function planJob(block: JobAction, attempt: Attempt): JobPlan | Failed {
 function withPodMarks(template: Record<string, unknown>, attempt: Attempt): unknown {
   const { metadata } = withMarks(
     {
-      metadata: withHook(
+      metadata: withHookLabel(
         isObject(template.metadata) ? template.metadata : {},
         attempt,
       ) as unknown as KubeMeta,
@@ -100,7 +100,10 @@ function withPodMarks(template: Record<string, unknown>, attempt: Attempt): unkn
 }
 
 /** Adds the label that lets a later run of the same hook find this run's leftovers. */
-const withHook = (metadata: Record<string, unknown>, { action, task }: Attempt): Record<string, unknown> =>
+const withHookLabel = (
+  metadata: Record<string, unknown>,
+  { action, task }: Attempt,
+): Record<string, unknown> =>
   action.hookCleanup?.beforeCreate === true
     ? {
         ...metadata,
@@ -108,7 +111,7 @@ const withHook = (metadata: Record<string, unknown>, { action, task }: Attempt):
       }
     : metadata;
 
-export function namespaceOf(block: JobAction, attempt: Attempt): string {
+export function renderJobNamespace(block: JobAction, attempt: Attempt): string {
   return renderString(block.namespace ?? '', attempt.scope).trim() || DEFAULT_JOB_NAMESPACE;
 }
 

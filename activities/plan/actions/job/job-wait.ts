@@ -2,26 +2,30 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../../../api/core/backoff.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { isRetryable, KubeError } from '../../../../kube/error.js';
-import { isExpired, listAndWatch } from '../../../../kube/list-and-watch.js';
-import { endOf, keyOfJob, troubleOf } from './job-state.js';
+import { isResourceVersionExpired, listAndWatch } from '../../../../kube/list-and-watch.js';
+import { jobEndOf, keyOfJob, explainBlockedPods } from './job-state.js';
 import type { Job, JobEnd } from './job-state.js';
 
 /** Delay before retrying a failed API call. */
 const RETRY_MS = 1000;
 
-export type Waited = { kind: 'ended'; job: Job; end: JobEnd } | { kind: 'gone' } | { kind: 'aborted' };
+export type JobWaitResult = { kind: 'ended'; job: Job; end: JobEnd } | { kind: 'gone' } | { kind: 'aborted' };
 
 /**
  * Watches a Job until it finishes. Keeps retrying through API server outages for as long as the attempt lasts.
  *
  * @throws KubeError if the error is not retryable, such as a missing permission
  */
-export async function waitForJob(kube: KubeClient, created: Job, signal: AbortSignal): Promise<Waited> {
+export async function waitForJob(
+  kube: KubeClient,
+  created: Job,
+  signal: AbortSignal,
+): Promise<JobWaitResult> {
   const key = keyOfJob(created);
   const { apiVersion, kind, namespace, name } = key;
   const isOurs = (job: Pick<Job, 'metadata'>): boolean => job.metadata.uid === created.metadata.uid;
-  const ended = (job: Job): Waited | undefined => {
-    const end = endOf(job);
+  const ended = (job: Job): JobWaitResult | undefined => {
+    const end = jobEndOf(job);
     return end === undefined ? undefined : { kind: 'ended', job, end };
   };
   const known = ended(created);
@@ -39,8 +43,10 @@ export async function waitForJob(kube: KubeClient, created: Job, signal: AbortSi
         { namespace, fieldSelector: `metadata.name=${name}`, resourceVersion: version, signal },
       ),
     // Retries a 401 because the token is refreshed during the wait.
-    goesOn: (error) =>
-      isRetryable(error) || isExpired(error) || (error instanceof KubeError && error.code === 401),
+    shouldRetry: (error) =>
+      isRetryable(error) ||
+      isResourceVersionExpired(error) ||
+      (error instanceof KubeError && error.code === 401),
     backoff: { minMs: RETRY_MS, maxMs: RETRY_MS },
     signal,
   });
@@ -63,32 +69,33 @@ export async function waitForJob(kube: KubeClient, created: Job, signal: AbortSi
   return { kind: 'aborted' };
 }
 
-const TROUBLE_PAUSES = { minMs: 3_000, maxMs: 30_000 };
+const BLOCKED_POLL_BACKOFF = { minMs: 3_000, maxMs: 30_000 };
 
 /**
  * Periodically reports what keeps a Job from running, until the signal is aborted. Reads pods only while some are not
  * ready.
  */
-export async function tellTrouble(
+export async function reportWhileJobBlocked(
   kube: KubeClient,
   created: Job,
-  { say, signal }: { say: (message: string) => void; signal: AbortSignal },
+  { report, signal }: { report: (message: string) => void; signal: AbortSignal },
 ): Promise<void> {
   const shown = `Job ${created.metadata.namespace ?? 'default'}/${created.metadata.name}`;
-  for (let looks = 1; ; looks += 1) {
-    await pause(backoffMs(TROUBLE_PAUSES, looks), signal);
+  for (let polls = 1; ; polls += 1) {
+    await pause(backoffMs(BLOCKED_POLL_BACKOFF, polls), signal);
     if (signal.aborted) return;
     const job = await kube.get<Job>(keyOfJob(created), { signal }).catch(() => undefined);
     if (job === undefined) continue;
-    if (job.spec?.suspend === true) say(`${shown} is waiting: ${SUSPENDED}`);
+    if (job.spec?.suspend === true) report(`${shown} is waiting: ${JOB_SUSPENDED_MESSAGE}`);
     else if ((job.status?.ready ?? 0) < (job.status?.active ?? 0)) {
-      const trouble = await troubleOf(kube, job);
-      if (trouble !== '' && !signal.aborted) say(`${shown} is waiting: ${trouble}`);
+      const problem = await explainBlockedPods(kube, job);
+      if (problem !== '' && !signal.aborted) report(`${shown} is waiting: ${problem}`);
     }
   }
 }
 
-export const SUSPENDED = 'it is suspended (spec.suspend is true); it resumes when that is set to false';
+export const JOB_SUSPENDED_MESSAGE =
+  'it is suspended (spec.suspend is true); it resumes when that is set to false';
 
 /**
  * The result of deleting a Job. `gone`: it no longer existed. `unanswered`: the signal was aborted before the API

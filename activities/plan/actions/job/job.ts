@@ -6,21 +6,21 @@ import type {
   AttemptResult,
   Handler,
   Leftover,
-  Writes,
+  PlannedWrites,
   WritingHandler,
 } from '../../attempt/handler.js';
-import { mustStop } from '../../../core/abort.js';
-import { conclude, outputsOf, show } from './job-conclude.js';
-import { jobsOfPods } from './job-find.js';
-import { endOf, keyOfJob } from './job-state.js';
+import { mustStopEffect } from '../../../core/abort.js';
+import { concludeJob, jobOutputs, describeJob } from './job-conclude.js';
+import { findJobsOfLivePods } from './job-find.js';
+import { jobEndOf, keyOfJob } from './job-state.js';
 import type { Job } from './job-state.js';
-import { podsAfter, settle, stop, undo, withPlaces } from './job-stop.js';
-import { namespaceOf, planJob } from './job-template.js';
+import { waitForPodsOfDeletedJob, settleJob, stopJob, undoJob, withUnconfirmedPods } from './job-stop.js';
+import { renderJobNamespace, planJob } from './job-template.js';
 import type { JobPlan } from './job-template.js';
-import { tellTrouble, waitForJob } from './job-wait.js';
+import { reportWhileJobBlocked, waitForJob } from './job-wait.js';
 import { fromKubeError } from '../../../core/kube-errors.js';
-import { validationOf } from '../objects/object-effect.js';
-import { aboutObject } from '../objects/object-errors.js';
+import { fieldValidationFor } from '../objects/object-effect.js';
+import { addObjectContext } from '../objects/object-errors.js';
 
 /** Timeout for the create request. */
 const CREATE_MS = 15_000;
@@ -28,22 +28,22 @@ const CREATE_MS = 15_000;
 /** Handles Job actions: creates a Job and waits for it to finish. */
 export const jobHandler: WritingHandler & Required<Pick<Handler, 'leftovers'>> = {
   run,
-  undo,
-  settle,
+  undo: undoJob,
+  settle: settleJob,
   leftovers,
   writes,
 };
 
 const NO_BLOCK = { reason: 'InvalidAction', message: 'the action has no "job" block' };
 
-async function writes(attempt: Attempt): Promise<Writes> {
+async function writes(attempt: Attempt): Promise<PlannedWrites> {
   const { job: block } = attempt.action;
   if (block === undefined) return { ok: false, ...NO_BLOCK };
   const plan = planJob(block, attempt);
   if ('kind' in plan) return { ok: false, reason: plan.reason, message: plan.message };
   const refused = attempt.policy.refuseObject(plan.job, 'Create');
   if (refused !== undefined) return { ok: false, reason: 'PolicyRefused', message: refused };
-  const warning = await warnOfHiddenPods(plan.job.metadata.namespace, attempt);
+  const warning = await warnIfPodsForbidden(plan.job.metadata.namespace, attempt);
   return {
     ok: true,
     tasks: [{ operation: 'Create', object: plan.job }],
@@ -52,7 +52,7 @@ async function writes(attempt: Attempt): Promise<Writes> {
 }
 
 /** Without access to a Job's pods, Drover cannot confirm that the Job has stopped. */
-async function warnOfHiddenPods(
+async function warnIfPodsForbidden(
   namespace: string,
   { kube, identity, signal }: Attempt,
 ): Promise<string | undefined> {
@@ -75,28 +75,31 @@ async function run(attempt: Attempt): Promise<AttemptResult> {
   const refused = attempt.policy.refuseObject(plan.job, 'Create');
   if (refused !== undefined)
     return { kind: 'failed', reason: 'PolicyRefused', message: refused, effect: 'None' };
-  const made = await createOrAdopt(plan, attempt);
-  if ('kind' in made) return made;
-  const { job } = made;
+  const created = await createOrAdopt(plan, attempt);
+  if ('kind' in created) return created;
+  const { job } = created;
   attempt.remember({ jobUid: job.metadata.uid ?? '' });
 
-  const outputs = outputsOf(job);
+  const outputs = jobOutputs(job);
   const waiting = new AbortController();
   const endWaiting = (): void => waiting.abort();
   attempt.signal.addEventListener('abort', endWaiting, { once: true });
-  void tellTrouble(attempt.kube, job, { say: (message) => attempt.say(message), signal: waiting.signal });
+  void reportWhileJobBlocked(attempt.kube, job, {
+    report: (message) => attempt.reportProgress(message),
+    signal: waiting.signal,
+  });
   const waited = await waitForJob(attempt.kube, job, attempt.signal).finally(() => {
     attempt.signal.removeEventListener('abort', endWaiting);
     endWaiting();
   });
   switch (waited.kind) {
     case 'ended':
-      return conclude(waited.job, waited.end, plan.ttlSeconds, attempt);
+      return concludeJob(waited.job, waited.end, plan.ttlSeconds, attempt);
     case 'gone':
-      return disappeared(job, attempt, plan.ttlSeconds);
+      return handleDeletedJob(job, attempt, plan.ttlSeconds);
     case 'aborted':
-      if (!mustStop(attempt.signal)) return { kind: 'interrupted', outputs, effect: 'Unknown' };
-      return stop(job, attempt, plan.ttlSeconds);
+      if (!mustStopEffect(attempt.signal)) return { kind: 'interrupted', outputs, effect: 'Unknown' };
+      return stopJob(job, attempt, plan.ttlSeconds);
   }
 }
 
@@ -109,16 +112,16 @@ async function leftovers(attempt: Attempt): Promise<Leftover[]> {
   const labelSelector = `${LABELS.hook}=${hookId(attempt.task)}`;
   const { items } = await attempt.kube.list<Job>(
     { apiVersion: 'batch/v1', kind: 'Job' },
-    { namespace: namespaceOf(block, attempt), labelSelector, signal: attempt.signal },
+    { namespace: renderJobNamespace(block, attempt), labelSelector, signal: attempt.signal },
   );
-  const orphaned = await jobsOfPods(attempt, labelSelector);
+  const orphaned = await findJobsOfLivePods(attempt, labelSelector);
   const known = new Set(items.map(({ metadata }) => metadata.uid));
   return [...items, ...orphaned.filter(({ metadata }) => !known.has(metadata.uid))].map((job) => ({
     key: keyOfJob(job),
     uid: job.metadata.uid,
-    ...(endOf(job) === undefined && {
-      outlived: () =>
-        podsAfter(job, attempt, {
+    ...(jobEndOf(job) === undefined && {
+      waitForPods: () =>
+        waitForPodsOfDeletedJob(job, attempt, {
           cause: { kind: 'displaced' },
           isGone: !known.has(job.metadata.uid),
           signal: attempt.signal,
@@ -132,7 +135,7 @@ async function createOrAdopt(
   attempt: Attempt,
 ): Promise<{ job: Job } | Ended> {
   const { kube, signal } = attempt;
-  const shown = show(wanted);
+  const shown = describeJob(wanted);
   if (attempt.remembered !== undefined) {
     // An earlier attempt of this round created the Job. Creating it again would run it twice.
     const known = await kube.get<Job>(keyOfJob(wanted), { signal });
@@ -140,18 +143,18 @@ async function createOrAdopt(
     if (known !== undefined && known.metadata.uid === jobUid) return { job: known };
     const former: Job = { ...wanted, metadata: { ...wanted.metadata, uid: String(jobUid) } };
     return completed === true
-      ? { kind: 'succeeded', outputs: outputsOf(former), message: `${shown} completed` }
-      : disappeared(former, attempt, ttlSeconds);
+      ? { kind: 'succeeded', outputs: jobOutputs(former), message: `${shown} completed` }
+      : handleDeletedJob(former, attempt, ttlSeconds);
   }
   attempt.beforeEffect();
   try {
     // Cancellation does not abort this request, because a Job that may or may not exist could not be stopped.
-    const fieldValidation = validationOf({}, attempt.task.direction);
+    const fieldValidation = fieldValidationFor({}, attempt.task.direction);
     return { job: await kube.create<Job>(wanted, { timeoutMs: CREATE_MS, fieldValidation }) };
   } catch (error) {
     if (!isAlreadyExists(error)) {
       if (!(error instanceof KubeError) || isRetryable(error)) throw error;
-      return fromKubeError(aboutObject(error, wanted), { identity: attempt.identity, effect: 'None' });
+      return fromKubeError(addObjectContext(error, wanted), { identity: attempt.identity, effect: 'None' });
     }
   }
   const found = await kube.get<Job>(keyOfJob(wanted), { signal });
@@ -173,22 +176,22 @@ async function createOrAdopt(
 }
 
 /** The Job is gone, but its work continues until its pods have stopped. */
-async function disappeared(job: Job, attempt: Attempt, ttlSeconds: number | undefined): Promise<Ended> {
-  const pods = await podsAfter(job, attempt, {
+async function handleDeletedJob(job: Job, attempt: Attempt, ttlSeconds: number | undefined): Promise<Ended> {
+  const pods = await waitForPodsOfDeletedJob(job, attempt, {
     cause: { kind: 'disappeared' },
     isGone: true,
     signal: attempt.signal,
   });
   if (pods.kind === 'waiting') {
-    if (mustStop(attempt.signal)) return stop(job, attempt, ttlSeconds);
-    return { kind: 'interrupted', outputs: outputsOf(job), effect: 'Unknown' };
+    if (mustStopEffect(attempt.signal)) return stopJob(job, attempt, ttlSeconds);
+    return { kind: 'interrupted', outputs: jobOutputs(job), effect: 'Unknown' };
   }
-  const after = pods.kind === 'quiet' ? '' : `; ${pods.said}`;
+  const after = pods.kind === 'quiet' ? '' : `; ${pods.message}`;
   return {
     kind: 'failed',
     reason: 'JobDisappeared',
-    message: `${show(job)} was deleted before it finished, by another client or by its TTL; its progress is unknown${after}`,
-    outputs: withPlaces(outputsOf(job), pods),
+    message: `${describeJob(job)} was deleted before it finished, by another client or by its TTL; its progress is unknown${after}`,
+    outputs: withUnconfirmedPods(jobOutputs(job), pods),
     effect: 'Unknown',
   };
 }

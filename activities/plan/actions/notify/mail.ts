@@ -8,8 +8,8 @@ import { causesOf, codeOf } from '../../../core/causes.js';
 import { EgressRefused } from '../../../core/egress.js';
 import type { EgressPolicy } from '../../../core/egress.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
-import { meetsNoTls } from '../../../core/http-faults.js';
-import type { Message } from './notify-message.js';
+import { isNonTlsServerError } from '../../../core/http-faults.js';
+import type { NotifyMessage } from './notify-message.js';
 import { cutText, printable } from '../../../../api/core/text.js';
 
 /** Connection settings for an SMTP server. */
@@ -24,14 +24,14 @@ export interface MailServer {
 
 export interface Mail {
   server: MailServer;
-  message: Message;
+  message: NotifyMessage;
   from: string;
   to: string[];
   redact: Redactor;
 }
 
 /** Idle timeout for the SMTP connection. The attempt's own timeout may end it sooner. */
-const SILENCE_MS = 30_000;
+const IDLE_TIMEOUT_MS = 30_000;
 const DETAIL_CHARACTERS = 300;
 
 /**
@@ -40,8 +40,8 @@ const DETAIL_CHARACTERS = 300;
  */
 export async function sendMail(mail: Mail, attempt: Attempt, egress: EgressPolicy): Promise<AttemptResult> {
   const { server, message } = mail;
-  const shown = showServer(server);
-  const refused = mailRefusal(server, attempt.policy, egress);
+  const shown = describeMail(server);
+  const refused = checkMailAllowed(server, attempt.policy, egress);
   if (refused !== undefined) return refused;
   attempt.beforeEffect();
   let socket: Socket | undefined;
@@ -56,8 +56,8 @@ export async function sendMail(mail: Mail, attempt: Attempt, egress: EgressPolic
       ignoreTLS: server.security === 'None',
       tls: { rejectUnauthorized: !server.insecure },
       ...(server.credentials !== undefined && { auth: server.credentials }),
-      greetingTimeout: SILENCE_MS,
-      socketTimeout: SILENCE_MS,
+      greetingTimeout: IDLE_TIMEOUT_MS,
+      socketTimeout: IDLE_TIMEOUT_MS,
       // Content is always literal text, never a file or URL to fetch.
       disableFileAccess: true,
       disableUrlAccess: true,
@@ -95,16 +95,16 @@ export async function sendMail(mail: Mail, attempt: Attempt, egress: EgressPolic
         message: `${shown} was interrupted while being sent`,
       };
     }
-    return explain(error, shown, mail.redact);
+    return classifyMailError(error, shown, mail.redact);
   } finally {
     socket?.destroy();
   }
 }
 
-const showServer = ({ host, port }: MailServer): string => `the email via ${host}:${port}`;
+const describeMail = ({ host, port }: MailServer): string => `the email via ${host}:${port}`;
 
 /** Returns a failure if the email is not allowed, as far as that is known before DNS resolution. */
-export function mailRefusal(
+export function checkMailAllowed(
   server: MailServer,
   policy: Policy,
   egress: EgressPolicy,
@@ -113,7 +113,7 @@ export function mailRefusal(
     ({
       kind: 'failed',
       reason,
-      message: `${showServer(server)} is not allowed: ${why}`,
+      message: `${describeMail(server)} is not allowed: ${why}`,
       effect: 'None',
     }) as const;
   const forbidden = policy.refuseHost(server.host, server.port);
@@ -125,21 +125,21 @@ export function mailRefusal(
 const CERTIFICATE = /certificate|self-signed|SSL routines/i;
 
 /** SMTP 4yz replies are transient and 5yz replies are permanent (RFC 5321, 4.2.1). */
-function explain(error: unknown, shown: string, redact: Redactor): AttemptResult {
+function classifyMailError(error: unknown, shown: string, redact: Redactor): AttemptResult {
   const chain = causesOf(error);
   const codes = new Set(chain.map(codeOf));
-  const responseCode = chain.map(answerOf).find((code) => code !== undefined);
-  const told = (text: string): string => cutText(printable(redact(text)), DETAIL_CHARACTERS, '…');
+  const responseCode = chain.map(smtpCodeOf).find((code) => code !== undefined);
+  const sanitize = (text: string): string => cutText(printable(redact(text)), DETAIL_CHARACTERS, '…');
   const refused = chain.find((link) => link instanceof EgressRefused);
   if (refused !== undefined) {
     return {
       kind: 'failed',
       reason: 'EgressRefused',
-      message: `${shown} is not allowed: ${told(refused.message)}`,
+      message: `${shown} is not allowed: ${sanitize(refused.message)}`,
       effect: 'None',
     };
   }
-  const detail = told(errorMessage(error));
+  const detail = sanitize(errorMessage(error));
   if (codes.has('EAUTH')) {
     return {
       kind: 'failed',
@@ -149,7 +149,7 @@ function explain(error: unknown, shown: string, redact: Redactor): AttemptResult
     };
   }
   // The library replaces the code of a certificate error with its own.
-  if (meetsNoTls(error)) {
+  if (isNonTlsServerError(error)) {
     return {
       kind: 'failed',
       reason: 'TLSError',
@@ -183,7 +183,7 @@ function explain(error: unknown, shown: string, redact: Redactor): AttemptResult
 }
 
 /** The three-digit SMTP reply code. */
-function answerOf(error: unknown): number | undefined {
+function smtpCodeOf(error: unknown): number | undefined {
   const code = (error as { responseCode?: unknown } | null | undefined)?.responseCode;
   return typeof code === 'number' ? code : undefined;
 }

@@ -6,7 +6,7 @@ import { cutText } from '../../../../api/core/text.js';
 import { signLark } from '../../../core/lark.js';
 
 /** A notification and the run that it is about. */
-export interface Message {
+export interface NotifyMessage {
   subject: string;
   text: string;
   /** The idempotency key. It is the same for every attempt of a round, so that receivers can drop duplicates. */
@@ -28,13 +28,15 @@ const DEFAULT_SUBJECT = '{{ .operation }} of {{ .planName }}: {{ .executionName 
  *
  * @throws RenderError for bad placeholders
  */
-export function renderMessage(
+export function renderNotifyMessage(
   notify: NotifyAction,
   scope: RenderScope,
   run: RunIdentity,
-): Pick<Message, 'subject' | 'text'> {
+): Pick<NotifyMessage, 'subject' | 'text'> {
   const values =
-    notify.type === 'Slack' || notify.type === 'Lark' ? withValues(scope, plain[notify.type]) : scope;
+    notify.type === 'Slack' || notify.type === 'Lark'
+      ? mapScopeValues(scope, escapeForChat[notify.type])
+      : scope;
   const subject = renderString(notify.subject || DEFAULT_SUBJECT, scope);
   const fallback = `${DEFAULT_SUBJECT} in namespace ${run.namespace} (${run.runMode})`;
   return {
@@ -44,14 +46,14 @@ export function renderMessage(
 }
 
 /** Escapes a value so that the chat service treats it as plain text. */
-const plain = {
+const escapeForChat = {
   Slack: (text: string): string =>
     text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;'),
   // Lark has no escape syntax, so angle brackets are replaced to prevent `<at …>` tags.
   Lark: (text: string): string => text.replaceAll('<', '‹').replaceAll('>', '›'),
 };
 
-function withValues(scope: RenderScope, change: (text: string) => string): RenderScope {
+function mapScopeValues(scope: RenderScope, change: (text: string) => string): RenderScope {
   const walk = (value: unknown): unknown => {
     if (typeof value === 'string') return change(value);
     if (Array.isArray(value)) return value.map(walk);
@@ -66,7 +68,7 @@ function withValues(scope: RenderScope, change: (text: string) => string): Rende
 }
 
 /** The fields included in every machine-readable message. */
-const dataOf = ({ subject, text, run, action }: Message): Record<string, unknown> => ({
+const eventData = ({ subject, text, run, action }: NotifyMessage): Record<string, unknown> => ({
   subject,
   text,
   action,
@@ -79,9 +81,9 @@ const dataOf = ({ subject, text, run, action }: Message): Record<string, unknown
 });
 
 /** Builds the HTTP body of a notification, and its media type. */
-export function bodyFor(
+export function buildNotifyBody(
   type: Exclude<NotifyAction['type'], 'Email'>,
-  message: Message,
+  message: NotifyMessage,
   signingSecret?: string,
 ): { contentType: string; body: string } {
   const json = (value: unknown): { contentType: string; body: string } => ({
@@ -90,7 +92,7 @@ export function bodyFor(
   });
   switch (type) {
     case 'Webhook':
-      return json({ id: message.key, time: message.time.toISOString(), ...dataOf(message) });
+      return json({ id: message.key, time: message.time.toISOString(), ...eventData(message) });
     case 'CloudEvents':
       return {
         contentType: 'application/cloudevents+json; charset=utf-8',
@@ -102,7 +104,7 @@ export function bodyFor(
           subject: message.subject,
           time: message.time.toISOString(),
           datacontenttype: 'application/json',
-          data: dataOf(message),
+          data: eventData(message),
         }),
       };
     case 'Slack':

@@ -7,7 +7,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { policyFor } from '../../../../api/plan/policy.js';
 import type { NotifyAction } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { selfSigned } from '../../../core/testing/self-signed.js';
+import { createSelfSignedCertificate } from '../../../core/testing/self-signed.js';
 import { createEgressPolicy } from '../../../core/egress.js';
 import type { EgressOptions } from '../../../core/egress-rules.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
@@ -20,17 +20,17 @@ afterEach(() => {
   for (const server of open.splice(0)) server.close();
 });
 
-interface Seen {
+interface RecordedRequest {
   path: string;
   headers: Record<string, unknown>;
   body: Record<string, unknown>;
 }
 
 /** Starts an HTTP server that records its requests and returns the given response. */
-async function receive(
+async function startReceiver(
   answer: { status?: number; body?: string } = {},
-): Promise<{ url: string; seen: Seen[] }> {
-  const seen: Seen[] = [];
+): Promise<{ url: string; seen: RecordedRequest[] }> {
+  const seen: RecordedRequest[] = [];
   const server = createServer((request, response) => {
     let text = '';
     request.on('data', (chunk: Buffer) => (text += chunk.toString()));
@@ -94,13 +94,13 @@ function notify(block: NotifyAction, options: Options = {}): Promise<AttemptResu
     deadline: Date.now() + 60_000,
     kube,
     identity: 'the test',
-    home: kube,
+    management: kube,
     priors: NO_PRIOR_STORE,
     isRepeated: false,
     policy: policyFor('p', []),
     log: pino({ level: 'silent' }),
     beforeEffect: () => undefined,
-    say: () => undefined,
+    reportProgress: () => undefined,
     remember: () => undefined,
     remembered: undefined,
   };
@@ -109,7 +109,7 @@ function notify(block: NotifyAction, options: Options = {}): Promise<AttemptResu
 
 describe('HTTP notifications', () => {
   it('Webhook: sends the run details, the text and headers from Secrets [S3.56]', async () => {
-    const { url, seen } = await receive();
+    const { url, seen } = await startReceiver();
     const result = await notify(
       {
         type: 'Webhook',
@@ -141,7 +141,7 @@ describe('HTTP notifications', () => {
   });
 
   it('CloudEvents: sends one structured event', async () => {
-    const { url, seen } = await receive({ status: 202 });
+    const { url, seen } = await startReceiver({ status: 202 });
     expect(await notify({ type: 'CloudEvents', url, subject: 'drill' })).toMatchObject({ kind: 'succeeded' });
     expect(seen[0]?.headers['content-type']).toMatch(/^application\/cloudevents\+json/);
     expect(seen[0]?.body).toMatchObject({
@@ -156,7 +156,10 @@ describe('HTTP notifications', () => {
   });
 
   it('Slack: escapes mentions in values and never reveals the URL', async () => {
-    const { url, seen } = await receive({ status: 404, body: 'no_team for T0CANARY/B0CANARY/xyzcanary' });
+    const { url, seen } = await startReceiver({
+      status: 404,
+      body: 'no_team for T0CANARY/B0CANARY/xyzcanary',
+    });
     const result = await notify(
       {
         type: 'Slack',
@@ -181,7 +184,7 @@ describe('HTTP notifications', () => {
       timestamp: '1599360473',
       sign: 'l1N0gAcBjdwBvGm1xMjOF0XSyaLRpR7tuO5dHfhAYc8=',
     });
-    const good = await receive({ body: '{"code":0,"msg":"success"}' });
+    const good = await startReceiver({ body: '{"code":0,"msg":"success"}' });
     const block: NotifyAction = {
       type: 'Lark',
       urlFrom: { secretKeyRef: { name: 's', key: 'url' } },
@@ -196,7 +199,7 @@ describe('HTTP notifications', () => {
     const at = new Date(Number(sent?.body.timestamp) * 1000);
     expect(sent?.body.sign).toBe(signLark('canary-sign', at).sign);
 
-    const bad = await receive({ body: '{"code":19021,"msg":"sign match fail"}' });
+    const bad = await startReceiver({ body: '{"code":19021,"msg":"sign match fail"}' });
     const refused = await notify(block, { params, secrets: secrets(bad.url) });
     expect(refused).toMatchObject({
       kind: 'failed',
@@ -204,7 +207,7 @@ describe('HTTP notifications', () => {
       message: expect.stringContaining('sign match fail'),
     });
     expect(JSON.stringify(refused)).not.toContain('canary');
-    const busy = await receive({ body: '{"code":11232,"msg":"too many request"}' });
+    const busy = await startReceiver({ body: '{"code":11232,"msg":"too many request"}' });
     expect(await notify(block, { params, secrets: secrets(busy.url) })).toMatchObject({ kind: 'retry' });
   });
 
@@ -220,7 +223,7 @@ describe('HTTP notifications', () => {
   });
 
   it('reject a URL that contains a password, and never reveal the password', async () => {
-    const { url, seen } = await receive();
+    const { url, seen } = await startReceiver();
     const host = new URL(url).host;
     const ref = { secretKeyRef: { name: 's', key: 'url' } };
     const inSecret = await notify(
@@ -261,14 +264,14 @@ interface SmtpServer {
 }
 
 /** Starts a minimal SMTP server: greeting, STARTTLS, PLAIN login and one message. */
-async function smtp(
+async function startSmtpServer(
   options: { tls?: { key: string; cert: string }; refuse?: { command: string; answer: string } } = {},
 ): Promise<SmtpServer> {
   const state: SmtpServer = { port: 0, mails: [], logins: [] };
-  const talk = (socket: Socket, secure: boolean): void => {
+  const handleSession = (socket: Socket, secure: boolean): void => {
     let data: string | undefined;
     let rest = '';
-    const say = (line: string): void => void socket.write(`${line}\r\n`);
+    const reply = (line: string): void => void socket.write(`${line}\r\n`);
     socket.on('error', () => undefined);
     socket.on('data', (chunk: Buffer) => {
       const lines = (rest + chunk.toString()).split('\r\n');
@@ -278,33 +281,33 @@ async function smtp(
           if (line === '.') {
             state.mails.push(data);
             data = undefined;
-            say('250 2.0.0 queued');
+            reply('250 2.0.0 queued');
           } else data += `${line}\n`;
           continue;
         }
         const command = line.split(' ')[0]?.toUpperCase() ?? '';
-        if (options.refuse?.command === command) say(options.refuse.answer);
+        if (options.refuse?.command === command) reply(options.refuse.answer);
         else if (command === 'EHLO') {
           const offers = secure || options.tls === undefined ? ['AUTH PLAIN'] : ['STARTTLS'];
-          say(`250-test\r\n250 ${offers.join(' ')}`);
-        } else if (command === 'STARTTLS' && options.tls === undefined) say('502 not here');
+          reply(`250-test\r\n250 ${offers.join(' ')}`);
+        } else if (command === 'STARTTLS' && options.tls === undefined) reply('502 not here');
         else if (command === 'STARTTLS') {
-          say('220 go');
+          reply('220 go');
           socket.removeAllListeners('data');
-          talk(new TLSSocket(socket, { isServer: true, ...options.tls }), true);
+          handleSession(new TLSSocket(socket, { isServer: true, ...options.tls }), true);
           return;
         } else if (command === 'AUTH') {
           state.logins.push(Buffer.from(line.split(' ')[2] ?? '', 'base64').toString());
-          say('235 welcome');
+          reply('235 welcome');
         } else if (command === 'DATA') {
           data = '';
-          say('354 go on');
-        } else say(command === 'QUIT' ? '221 bye' : '250 fine');
+          reply('354 go on');
+        } else reply(command === 'QUIT' ? '221 bye' : '250 fine');
       }
     });
-    if (!secure) say('220 test ready');
+    if (!secure) reply('220 test ready');
   };
-  const server = createTcpServer((socket) => talk(socket, false));
+  const server = createTcpServer((socket) => handleSession(socket, false));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   open.push(server);
   state.port = (server.address() as AddressInfo).port;
@@ -333,7 +336,7 @@ const params = { site: 'b', who: 'boss@example.org' };
 
 describe('email', () => {
   it('is sent as plain text, with the same Message-ID on every attempt', async () => {
-    const server = await smtp();
+    const server = await startSmtpServer();
     expect(await notify(emailTo(server.port), { params })).toMatchObject({
       kind: 'succeeded',
       message: `the email via 127.0.0.1:${server.port} was accepted for 2 recipients`,
@@ -348,7 +351,7 @@ describe('email', () => {
   });
 
   it('requires StartTLS and a trusted certificate before logging in', async () => {
-    const server = await smtp({ tls: await selfSigned() });
+    const server = await startSmtpServer({ tls: await createSelfSignedCertificate() });
     const secrets = { s: { username: 'dr', password: 'canary-password' } };
     const block = emailTo(server.port, { security: 'StartTLS', credentialsSecretRef: { name: 's' } });
     const refused = await notify(block, { params, secrets });
@@ -359,14 +362,14 @@ describe('email', () => {
     });
     expect(server.logins).toEqual(['\0dr\0canary-password']);
 
-    const plain = await smtp();
+    const plain = await startSmtpServer();
     const stripped = emailTo(plain.port, { security: 'StartTLS', credentialsSecretRef: { name: 's' } });
     expect(await notify(stripped, { params, secrets })).toMatchObject({ kind: 'failed', reason: 'TLSError' });
     expect(plain.logins).toEqual([]);
   });
 
   it('fails permanently when the port does not speak TLS', async () => {
-    const plain = await smtp();
+    const plain = await startSmtpServer();
     expect(await notify(emailTo(plain.port, { security: 'TLS' }), { params })).toMatchObject({
       kind: 'failed',
       reason: 'TLSError',
@@ -376,19 +379,21 @@ describe('email', () => {
 
   it('distinguishes permanent from temporary rejections, and never reveals the password', async () => {
     const secrets = { s: { username: 'dr', password: 'canary-password' } };
-    const login = await smtp({ refuse: { command: 'AUTH', answer: '535 no such canary-password' } });
+    const login = await startSmtpServer({
+      refuse: { command: 'AUTH', answer: '535 no such canary-password' },
+    });
     const refused = await notify(emailTo(login.port, { credentialsSecretRef: { name: 's' } }), {
       params,
       secrets,
     });
     expect(refused).toMatchObject({ kind: 'failed', reason: 'LoginRefused' });
     expect(JSON.stringify(refused)).not.toContain('canary-password');
-    const busy = await smtp({ refuse: { command: 'MAIL', answer: '451 try later' } });
+    const busy = await startSmtpServer({ refuse: { command: 'MAIL', answer: '451 try later' } });
     expect(await notify(emailTo(busy.port), { params })).toMatchObject({
       kind: 'retry',
       reason: 'MailRefused',
     });
-    const never = await smtp({ refuse: { command: 'MAIL', answer: '550 no' } });
+    const never = await startSmtpServer({ refuse: { command: 'MAIL', answer: '550 no' } });
     expect(await notify(emailTo(never.port), { params })).toMatchObject({
       kind: 'failed',
       reason: 'MailRefused',
@@ -398,8 +403,8 @@ describe('email', () => {
 
   it('obeys the egress policy, rejects line breaks in addresses, and stops when the attempt is aborted', async () => {
     expect(await notify(emailTo(25), { params, egress: {} })).toMatchObject({ reason: 'EgressRefused' });
-    const sly = { site: 'b', who: 'a@b.c\r\nBcc: all@example.org' };
-    expect(await notify(emailTo(25), { params: sly })).toMatchObject({ reason: 'InvalidAddress' });
+    const injected = { site: 'b', who: 'a@b.c\r\nBcc: all@example.org' };
+    expect(await notify(emailTo(25), { params: injected })).toMatchObject({ reason: 'InvalidAddress' });
     const silent = createTcpServer();
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
     open.push(silent);

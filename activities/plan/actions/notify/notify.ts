@@ -1,34 +1,34 @@
 import { untraced } from '../../../../api/core/trace-context.js';
 import type { TraceRequest } from '../../../../api/core/trace-context.js';
-import { secretsOf } from '../../../../api/core/redact.js';
+import { createSecretRedactor } from '../../../../api/core/redact.js';
 import { renderString, renderUrl } from '../../../../api/plan/template/render.js';
 import type { NotifyAction } from '../../../../api/plan/types.js';
 import type { EgressPolicy } from '../../../core/egress.js';
-import { notLetOut, untried } from '../../../core/finding.js';
+import { egressFinding, untriedFinding } from '../../../core/finding.js';
 import type { Finding } from '../../../core/finding.js';
-import type { Attempt, AttemptResult, LookingHandler } from '../../attempt/handler.js';
-import { refusalOf, sendRequest } from '../http/http.js';
-import type { Sending } from '../http/http.js';
-import type { Outgoing } from '../../../core/http-exchange.js';
+import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
+import { checkRequestAllowed, sendWithRedirects } from '../http/http.js';
+import type { HttpSendPlan } from '../http/http.js';
+import type { OutboundDeps } from '../../../core/http-exchange.js';
 import { LARK_TOO_MANY, larkCode } from '../../../core/lark.js';
-import { readHeaders } from '../http/http-request.js';
-import { mailRefusal, sendMail } from './mail.js';
+import { readSecretHeaders } from '../http/http-request.js';
+import { checkMailAllowed, sendMail } from './mail.js';
 import type { Mail, MailServer } from './mail.js';
-import { bodyFor, renderMessage } from './notify-message.js';
-import type { Message } from './notify-message.js';
+import { buildNotifyBody, renderNotifyMessage } from './notify-message.js';
+import type { NotifyMessage } from './notify-message.js';
 import { readSecretKey } from '../../../core/secrets.js';
 import type { SecretKey } from '../../../core/secrets.js';
 
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
-type Secrets = ReturnType<typeof secretsOf>;
+type Secrets = ReturnType<typeof createSecretRedactor>;
 
 export function createNotifyHandler(
   egress: EgressPolicy,
   traceRequest: TraceRequest = untraced,
-): LookingHandler {
+): PreflightHandler {
   return {
     run: (attempt) => run(attempt, { egress, traceRequest }),
-    look: (attempt, { listsUnknown }) => look(attempt, egress, listsUnknown),
+    look: (attempt, { listsUnknown }) => preflightMessage(attempt, egress, listsUnknown),
     undo: () =>
       Promise.resolve({
         kind: 'skipped',
@@ -45,7 +45,7 @@ export function createNotifyHandler(
   };
 }
 
-async function run(attempt: Attempt, outgoing: Outgoing): Promise<AttemptResult> {
+async function run(attempt: Attempt, outgoing: OutboundDeps): Promise<AttemptResult> {
   const prepared = await prepare(attempt);
   if (prepared.kind === 'failed') return prepared;
   const result =
@@ -58,28 +58,32 @@ async function run(attempt: Attempt, outgoing: Outgoing): Promise<AttemptResult>
 }
 
 /** Returns a failure if the action's message cannot be sent, as far as that is known before DNS resolution. */
-async function refusalOfMessage(attempt: Attempt, egress: EgressPolicy): Promise<Failed | undefined> {
+async function checkMessageAllowed(attempt: Attempt, egress: EgressPolicy): Promise<Failed | undefined> {
   const prepared = await prepare(attempt);
   switch (prepared.kind) {
     case 'failed':
       return prepared;
     case 'mail':
-      return mailRefusal(prepared.mail.server, attempt.policy, egress);
+      return checkMailAllowed(prepared.mail.server, attempt.policy, egress);
     case 'post':
-      return refusalOf(prepared.sending, attempt.policy, egress);
+      return checkRequestAllowed(prepared.sending, attempt.policy, egress);
   }
 }
 
-async function look(attempt: Attempt, egress: EgressPolicy, listsUnknown: boolean): Promise<Finding> {
-  const refused = await refusalOfMessage(attempt, egress);
+async function preflightMessage(
+  attempt: Attempt,
+  egress: EgressPolicy,
+  listsUnknown: boolean,
+): Promise<Finding> {
+  const refused = await checkMessageAllowed(attempt, egress);
   return refused === undefined
-    ? untried('the message is not sent during preflight')
-    : notLetOut(refused, listsUnknown);
+    ? untriedFinding('the message is not sent during preflight')
+    : egressFinding(refused, listsUnknown);
 }
 
 type Prepared =
   | { kind: 'mail'; mail: Mail }
-  | { kind: 'post'; type: Posted['type']; sending: Sending }
+  | { kind: 'post'; type: Posted['type']; sending: HttpSendPlan }
   | Failed;
 
 /** Renders the message and resolves its destination. */
@@ -87,14 +91,14 @@ async function prepare(attempt: Attempt): Promise<Prepared> {
   const { action, scope, task, key } = attempt;
   const { notify } = action;
   if (notify === undefined) return invalid('InvalidAction', 'the action has no "notify" block');
-  const message: Message = {
-    ...renderMessage(notify, scope, task.run),
+  const message: NotifyMessage = {
+    ...renderNotifyMessage(notify, scope, task.run),
     key,
     time: new Date(),
     run: task.run,
     action: task.name,
   };
-  const secrets = secretsOf();
+  const secrets = createSecretRedactor();
   return notify.type === 'Email'
     ? prepareMail(notify, message, secrets, attempt)
     : preparePost({ ...notify, type: notify.type }, message, secrets, attempt);
@@ -104,17 +108,22 @@ type Posted = NotifyAction & { type: Exclude<NotifyAction['type'], 'Email'> };
 
 async function preparePost(
   notify: Posted,
-  message: Message,
+  message: NotifyMessage,
   secrets: Secrets,
   attempt: Attempt,
 ): Promise<Prepared> {
   const url = await readUrl(notify, secrets, attempt);
   if (!(url instanceof URL)) return url;
-  const own = await readHeaders(notify.headersFrom ?? [], url, attempt, secrets);
+  const own = await readSecretHeaders(notify.headersFrom ?? [], url, attempt, secrets);
   if ('kind' in own) return own;
-  const secret = await readOptional(notify.signingSecretRef, 'used to sign the message', secrets, attempt);
+  const secret = await readOptionalSecret(
+    notify.signingSecretRef,
+    'used to sign the message',
+    secrets,
+    attempt,
+  );
   if (typeof secret === 'object') return secret;
-  const { contentType, body } = bodyFor(notify.type, message, secret);
+  const { contentType, body } = buildNotifyBody(notify.type, message, secret);
   const headers = new Map([
     ['user-agent', 'drover'],
     ['content-type', contentType],
@@ -136,13 +145,13 @@ async function preparePost(
 async function post(
   { type, sending }: Extract<Prepared, { kind: 'post' }>,
   attempt: Attempt,
-  outgoing: Outgoing,
+  outgoing: OutboundDeps,
 ): Promise<AttemptResult> {
-  const result = await sendRequest(sending, attempt, outgoing);
-  return type === 'Lark' ? readLark(result) : result;
+  const result = await sendWithRedirects(sending, attempt, outgoing);
+  return type === 'Lark' ? checkLarkResponse(result) : result;
 }
 
-function readLark(result: AttemptResult): AttemptResult {
+function checkLarkResponse(result: AttemptResult): AttemptResult {
   if (result.kind !== 'succeeded') return result;
   const code = larkCode(result.outputs?.httpResponse?.body ?? '');
   if (code === 0) return result;
@@ -156,7 +165,7 @@ async function readUrl(notify: Posted, secrets: Secrets, attempt: Attempt): Prom
   const { url: written, urlFrom, type } = notify;
   if (written !== undefined) {
     const url = new URL(renderUrl(written, attempt.scope));
-    if (type === 'Slack' || type === 'Lark') hide(url, secrets);
+    if (type === 'Slack' || type === 'Lark') redactUrl(url, secrets);
     return url;
   }
   if (urlFrom === undefined)
@@ -180,22 +189,22 @@ async function readUrl(notify: Posted, secrets: Secrets, attempt: Attempt): Prom
     );
   }
   secrets.add(read.text.trim());
-  hide(url, secrets);
+  redactUrl(url, secrets);
   return url;
 }
 
 /** A webhook's credentials are in its path and query. The host may be shown. */
-function hide(url: URL, secrets: Secrets): void {
+function redactUrl(url: URL, secrets: Secrets): void {
   url.hash = '';
   secrets.add(url.pathname + url.search);
-  for (const part of url.pathname.split('/')) if (part.length >= SECRET_PART) secrets.add(part);
+  for (const part of url.pathname.split('/')) if (part.length >= MIN_SECRET_SEGMENT_LENGTH) secrets.add(part);
 }
 
-const SECRET_PART = 8;
+const MIN_SECRET_SEGMENT_LENGTH = 8;
 
 async function prepareMail(
   notify: NotifyAction,
-  message: Message,
+  message: NotifyMessage,
   secrets: Secrets,
   attempt: Attempt,
 ): Promise<Prepared> {
@@ -216,8 +225,8 @@ async function prepareMail(
   const ref = email.credentialsSecretRef;
   if (ref !== undefined) {
     const what = 'referenced by notify.email.credentialsSecretRef';
-    const user = await readOptional({ ...ref, key: 'username' }, what, secrets, attempt, server.host);
-    const pass = await readOptional({ ...ref, key: 'password' }, what, secrets, attempt, server.host);
+    const user = await readOptionalSecret({ ...ref, key: 'username' }, what, secrets, attempt, server.host);
+    const pass = await readOptionalSecret({ ...ref, key: 'password' }, what, secrets, attempt, server.host);
     if (typeof user === 'object') return user;
     if (typeof pass === 'object') return pass;
     server.credentials = { user: user ?? '', pass: pass ?? '' };
@@ -228,7 +237,7 @@ async function prepareMail(
 
 const DEFAULT_PORTS = { TLS: 465, StartTLS: 587, None: 25 } as const;
 
-async function readOptional(
+async function readOptionalSecret(
   ref: SecretKey | undefined,
   what: string,
   secrets: Secrets,

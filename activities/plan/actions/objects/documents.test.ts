@@ -3,9 +3,9 @@ import type { KubeObject } from '../../../../kube/object.js';
 import { readManifest } from './documents.js';
 import { recordedFields } from './managed-fields.js';
 import { isMarkedBy, withMarks, withoutMarks } from '../../objects/marks.js';
-import { replacement } from './object-body.js';
-import { recordable } from './object-capture.js';
-import { planObjectRestore, recreatable } from './object-undo.js';
+import { buildReplaceBody } from './object-body.js';
+import { toRecordedObject } from './object-capture.js';
+import { planObjectRestore, toRecreatableObject } from './object-undo.js';
 
 const scope = { params: {}, planName: 'p', executionName: 'e', operation: 'Execute', outputs: {} };
 const configMap = (fields: Record<string, unknown>, metadata: Record<string, unknown> = {}): KubeObject => ({
@@ -102,7 +102,7 @@ describe('bodies that the server must accept', () => {
       spec: { clusterIP: '10.0.0.1', type: 'ClusterIP' },
     };
     const next = { apiVersion: 'v1', kind: 'Service', metadata: { name: 's' }, spec: { ports: [] } };
-    expect(replacement(next, current)).toEqual({
+    expect(buildReplaceBody(next, current)).toEqual({
       ...next,
       metadata: { name: 's', uid: 'u', resourceVersion: '4', finalizers: ['f'] },
       spec: { clusterIP: '10.0.0.1', ports: [] },
@@ -122,7 +122,7 @@ describe('bodies that the server must accept', () => {
         },
       },
     };
-    expect(recreatable(job)).toEqual({
+    expect(toRecreatableObject(job)).toEqual({
       apiVersion: 'batch/v1',
       kind: 'Job',
       metadata: { name: 'j' },
@@ -134,7 +134,7 @@ describe('bodies that the server must accept', () => {
       'f:spec': { 'f:replicas': {}, 'f:containers': { 'k:{"name":"a"}': { 'f:image': {} } } },
     };
     const entry = { manager: 'drover/p/a/0123456789ab', operation: 'Apply', fieldsV1 };
-    const kept = recordable(
+    const kept = toRecordedObject(
       configMap({}, { managedFields: [{ ...entry, manager: 'drover' }, entry] }),
       entry.manager,
     );

@@ -1,5 +1,5 @@
 import { isObject } from '../../../../api/core/json.js';
-import { objectsIn } from '../../../../api/core/manifest.js';
+import { flattenManifests } from '../../../../api/core/manifest.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
 import { renderDocuments } from '../../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../../api/plan/template/render.js';
@@ -22,7 +22,7 @@ export type ManifestObjects = { ok: true; objects: KubeObject[] } | ({ ok: false
  * @throws RenderError for invalid YAML and for placeholders without a value
  */
 export function readManifest(manifest: string, scope: RenderScope): ManifestObjects {
-  const documents = objectsIn(renderDocuments(manifest, scope));
+  const documents = flattenManifests(renderDocuments(manifest, scope));
   if (documents.length === 0) return invalid('the manifest contains no objects; add at least one');
   if (documents.length > MAX_OBJECTS) {
     return invalid(
@@ -31,7 +31,7 @@ export function readManifest(manifest: string, scope: RenderScope): ManifestObje
   }
   const objects: KubeObject[] = [];
   for (const [index, document] of documents.entries()) {
-    const problem = problemOf(document);
+    const problem = findDocumentProblem(document);
     if (problem !== undefined) {
       return invalid(documents.length === 1 ? problem : `object ${index + 1} of the manifest: ${problem}`);
     }
@@ -46,7 +46,7 @@ export function readManifest(manifest: string, scope: RenderScope): ManifestObje
  *
  * @param options.defined additional CRDs that will exist by the time the manifest is applied
  */
-export async function locate(
+export async function assignNamespaces(
   kube: KubeClient,
   objects: KubeObject[],
   options: { namespace: string; defined?: readonly KubeObject[] | undefined },
@@ -84,10 +84,10 @@ async function scopeOf(
 ): Promise<Scope | ({ ok: false } & Refusal)> {
   const { apiVersion = '', kind = '' } = object;
   try {
-    return (await resolveNow(kube, apiVersion, kind)).namespaced ? 'Namespaced' : 'Cluster';
+    return (await resolveWithRefresh(kube, apiVersion, kind)).namespaced ? 'Namespaced' : 'Cluster';
   } catch (error) {
     if (!isKindNotFound(error)) throw error;
-    const own = definitionOf(object, all);
+    const own = findCrdSpec(object, all);
     if (own !== undefined) return own.scope === 'Cluster' ? 'Cluster' : 'Namespaced';
     return {
       ok: false,
@@ -98,12 +98,12 @@ async function scopeOf(
 }
 
 /** Cached discovery may be stale, because an action of this same run may have just installed the CRD. */
-async function resolveNow(kube: KubeClient, apiVersion: string, kind: string): Promise<ResourceType> {
+async function resolveWithRefresh(kube: KubeClient, apiVersion: string, kind: string): Promise<ResourceType> {
   try {
     return await kube.resolve(apiVersion, kind);
   } catch (error) {
     if (!isKindNotFound(error)) throw error;
-    return kube.resolve(apiVersion, kind, { anew: true });
+    return kube.resolve(apiVersion, kind, { refresh: true });
   }
 }
 
@@ -111,17 +111,17 @@ async function resolveNow(kube: KubeClient, apiVersion: string, kind: string): P
 export const isKindNotFound = (error: unknown): error is KubeError =>
   error instanceof KubeError && error.reason === 'KindNotFound';
 
-export const isDefinition = ({ apiVersion = '', kind }: KubeObject): boolean =>
+export const isCrdObject = ({ apiVersion = '', kind }: KubeObject): boolean =>
   kind === 'CustomResourceDefinition' && apiVersion.startsWith('apiextensions.k8s.io/');
 
 /** Finds the spec of the CRD in `all` that defines the object's kind. */
-export function definitionOf(
+export function findCrdSpec(
   object: KubeObject,
   all: readonly KubeObject[],
 ): Record<string, unknown> | undefined {
   const own = all.find(
     (one) =>
-      isDefinition(one) &&
+      isCrdObject(one) &&
       isObject(one.spec) &&
       one.spec.group === object.apiVersion?.split('/')[0] &&
       isObject(one.spec.names) &&
@@ -134,15 +134,15 @@ export function definitionOf(
  * Sorts objects for writing. CRDs and namespaces come first because other objects need them, or last for a delete.
  * Otherwise the manifest order is kept.
  */
-export function inOrder(operation: ObjectOperation, objects: readonly KubeObject[]): KubeObject[] {
+export function sortForOperation(operation: ObjectOperation, objects: readonly KubeObject[]): KubeObject[] {
   const isNeeded = (object: KubeObject): boolean =>
-    isDefinition(object) || (object.kind === 'Namespace' && object.apiVersion === 'v1');
+    isCrdObject(object) || (object.kind === 'Namespace' && object.apiVersion === 'v1');
   const needed = objects.filter(isNeeded);
   const rest = objects.filter((object) => !isNeeded(object));
   return operation === 'Delete' ? [...rest, ...needed] : [...needed, ...rest];
 }
 
-function problemOf(document: unknown): string | undefined {
+function findDocumentProblem(document: unknown): string | undefined {
   if (!isObject(document)) return 'it is not an object; specify apiVersion, kind and metadata.name';
   for (const field of ['apiVersion', 'kind']) {
     if (typeof document[field] !== 'string' || document[field] === '')

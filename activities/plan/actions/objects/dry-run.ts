@@ -2,20 +2,20 @@
  * Tests one write with a server-side dry run. Nothing is stored, but admission runs as it would for a real write. The
  * findings match what the action itself would report.
  */
-import { lostItems } from '../../../../api/core/named-lists.js';
+import { findLostItems } from '../../../../api/core/named-lists.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { isNotFound, isRetryable, KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { fromKubeError, isSchemaFault } from '../../../core/kube-errors.js';
-import { describeTaken, takenAway } from './managed-fields.js';
-import { aboutObject } from './object-errors.js';
-import { lossMessage, takenMessage, validationOf } from './object-effect.js';
-import { patchBody, replacement } from './object-body.js';
+import { describeRemovedFields, findRemovedFields } from './managed-fields.js';
+import { addObjectContext } from './object-errors.js';
+import { formatLostListItems, formatRemovedFields, fieldValidationFor } from './object-effect.js';
+import { patchBody, buildReplaceBody } from './object-body.js';
 import type { Finding } from '../../../core/finding.js';
 import type { ObjectTask } from '../../objects/object-task.js';
-import { describeConflicts, ownershipConflicts, withOthers } from './ownership.js';
+import { describeConflicts, ownershipConflicts, conflictsWithOtherManagers } from './ownership.js';
 
 export interface DryRunOptions {
   kube: KubeClient;
@@ -28,7 +28,10 @@ export interface DryRunOptions {
 }
 
 /** Dry-runs one write. The object must already have its marks. */
-export async function dryRun(task: ObjectTask, options: DryRunOptions): Promise<[Finding, ...Finding[]]> {
+export async function dryRunWrite(
+  task: ObjectTask,
+  options: DryRunOptions,
+): Promise<[Finding, ...Finding[]]> {
   const key = keyOf(task.object);
   const shown = describeKey(key);
   try {
@@ -38,30 +41,30 @@ export async function dryRun(task: ObjectTask, options: DryRunOptions): Promise<
     if (isRetryable(error) && error.code !== 409 && !isSchemaFault(error)) {
       return [{ level: 'problem', reason: error.reason, message: `${shown}: ${error.message}` }];
     }
-    const told = aboutObject(error, task.object);
-    const { reason, message } = fromKubeError(told, { identity: options.identity, effect: 'None' });
+    const annotated = addObjectContext(error, task.object);
+    const { reason, message } = fromKubeError(annotated, { identity: options.identity, effect: 'None' });
     return [{ level: 'problem', reason, message }];
   }
 }
 
-type Found = [Finding, ...Finding[]];
+type Findings = [Finding, ...Finding[]];
 
-const accepted = (message: string): Found => [{ level: 'ok', reason: 'Accepted', message }];
+const accepted = (message: string): Findings => [{ level: 'ok', reason: 'Accepted', message }];
 
 const writeOptions = (task: ObjectTask, { manager, signal }: DryRunOptions) => ({
   dryRun: true,
   fieldManager: manager,
-  fieldValidation: validationOf(task, 'forward'),
+  fieldValidation: fieldValidationFor(task, 'forward'),
   signal,
 });
 
-async function attemptWrite(task: ObjectTask, options: DryRunOptions): Promise<Found> {
+async function attemptWrite(task: ObjectTask, options: DryRunOptions): Promise<Findings> {
   const { kube, signal } = options;
   const { object } = task;
   const key = keyOf(object);
   const shown = describeKey(key);
   const write = writeOptions(task, options);
-  const missing = (verb: string): Found => [
+  const missing = (verb: string): Findings => [
     { level: 'problem', reason: 'NotFound', message: `${shown} does not exist, so it cannot be ${verb}` },
   ];
   switch (task.operation) {
@@ -77,16 +80,18 @@ async function attemptWrite(task: ObjectTask, options: DryRunOptions): Promise<F
       const { patchType = 'merge' } = task;
       const body = patchBody(object);
       const stored = await kube.patch(key, body, { kind: patchType, ...write });
-      const lost = patchType === 'merge' ? lostItems(body, current, stored) : [];
+      const lost = patchType === 'merge' ? findLostItems(body, current, stored) : [];
       const message = `${shown} would be patched`;
       if (lost.length === 0) return accepted(message);
-      return [{ level: 'warning', reason: 'ReplacesList', message: `${message}; but ${lossMessage(lost)}` }];
+      return [
+        { level: 'warning', reason: 'ReplacesList', message: `${message}; but ${formatLostListItems(lost)}` },
+      ];
     }
     case 'Replace': {
       const current = await kube.get(key, { signal });
       if (options.replaceDeletes) return replaceByDelete(task, current, options);
       if (current === undefined) return missing('replaced');
-      await kube.replace(replacement(object, current), write);
+      await kube.replace(buildReplaceBody(object, current), write);
       return accepted(`${shown} would be replaced`);
     }
     case 'Delete': {
@@ -103,7 +108,7 @@ async function attemptWrite(task: ObjectTask, options: DryRunOptions): Promise<F
   }
 }
 
-async function tryApply(task: ObjectTask, options: DryRunOptions): Promise<Found> {
+async function tryApply(task: ObjectTask, options: DryRunOptions): Promise<Findings> {
   const { kube, signal, manager } = options;
   const { object } = task;
   const key = keyOf(object);
@@ -119,7 +124,7 @@ async function tryApply(task: ObjectTask, options: DryRunOptions): Promise<Found
   } catch (error) {
     const conflicts = ownershipConflicts(error);
     if (conflicts === undefined) throw error;
-    const others = withOthers(conflicts, manager);
+    const others = conflictsWithOtherManagers(conflicts, manager);
     const shownConflicts = describeConflicts(others);
     if (task.force === false && others.length > 0) {
       const message = `${shown} would not be applied: ${shownConflicts}, and force is false`;
@@ -131,9 +136,9 @@ async function tryApply(task: ObjectTask, options: DryRunOptions): Promise<Found
       warnings.push({ level: 'warning', reason: 'TakesOver', message });
     }
   }
-  const taken = takenAway(current, stored, manager);
+  const taken = findRemovedFields(current, stored, manager);
   if (taken.length > 0) {
-    const message = `${what}, which ${takenMessage('removes', describeTaken(taken))}`;
+    const message = `${what}, which ${formatRemovedFields('removes', describeRemovedFields(taken))}`;
     warnings.push({ level: 'warning', reason: 'TakesAway', message });
   }
   const [first, ...more] = warnings;
@@ -144,7 +149,7 @@ async function replaceByDelete(
   task: ObjectTask,
   current: KubeObject | undefined,
   options: DryRunOptions,
-): Promise<Found> {
+): Promise<Findings> {
   const { kube, signal } = options;
   const { object } = task;
   const key = keyOf(object);

@@ -1,19 +1,25 @@
 import type { ObjectReference } from '../../../../api/core/schema.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { definitionOf, inOrder, isKindNotFound, locate, readManifest } from './documents.js';
+import {
+  findCrdSpec,
+  sortForOperation,
+  isKindNotFound,
+  assignNamespaces,
+  readManifest,
+} from './documents.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { FINALIZER_WAIT_MS } from './object-action.js';
-import type { ObjectHandlerOptions, OutputsOf } from './object-action.js';
-import { carryOut, collision } from './object-effect.js';
+import type { ObjectHandlerOptions, OutputsBuilder } from './object-action.js';
+import { executeObjectTask, checkCreateCollision } from './object-effect.js';
 import type { ObjectEffect } from './object-effect.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { createObjectHandler } from './object-handler.js';
 import type { ObjectHandler } from './object-handler.js';
-import type { ObjectPlan, Rendered } from './object-handler.js';
-import { isSameKey, keyIn, lookUp } from '../../objects/objects.js';
-import { operationOf } from './operations.js';
-import { awaitServed } from './served.js';
+import type { ObjectPlan, RenderedPlan } from './object-handler.js';
+import { isSameKey, keyFromReference, getObjectIfServed } from '../../objects/objects.js';
+import { renderObjectOperation } from './operations.js';
+import { waitForCrdServed } from './served.js';
 
 /**
  * Handles KubernetesResource actions, which write one or more objects of any kind (KubernetesResourceAction in
@@ -25,13 +31,13 @@ export function createKubernetesResourceHandler(options: Partial<ObjectHandlerOp
     {
       render,
       outputsOf: ({ written }) => outputsFor(written),
-      obstacle: ({ tasks }, attempt) => findObstacle(tasks, attempt),
+      obstacle: ({ tasks }, attempt) => findCollision(tasks, attempt),
       async perform(task, tracked, { written }) {
         try {
-          const effect = await carryOut(task, tracked, bounds);
-          return (await awaitServed(task, effect, tracked)) ?? effect;
+          const effect = await executeObjectTask(task, tracked, bounds);
+          return (await waitForCrdServed(task, effect, tracked)) ?? effect;
         } catch (error) {
-          const early = definedJustNow(error, task, written);
+          const early = retryIfCrdIsNew(error, task, written);
           if (early === undefined) throw error;
           return early;
         }
@@ -46,7 +52,7 @@ interface Plan extends ObjectPlan {
   written: KubeObject[];
 }
 
-async function render({ action, scope, kube, task, defined }: Attempt): Promise<Rendered<Plan>> {
+async function render({ action, scope, kube, task, defined }: Attempt): Promise<RenderedPlan<Plan>> {
   const { resource } = action;
   if (resource === undefined) {
     return {
@@ -55,19 +61,19 @@ async function render({ action, scope, kube, task, defined }: Attempt): Promise<
       message: `action "${action.name}" has no "resource" block; specify the objects to create or change`,
     };
   }
-  const named = operationOf('KubernetesResource', resource.operation, scope);
+  const named = renderObjectOperation('KubernetesResource', resource.operation, scope);
   if (!named.ok) return named;
   const { operation } = named;
   const manifest = readManifest(resource.manifest, scope);
   if (!manifest.ok) return manifest;
   const { namespace } = task.run;
-  const located = await locate(kube, manifest.objects, { namespace, defined });
+  const located = await assignNamespaces(kube, manifest.objects, { namespace, defined });
   if (!located.ok) return located;
   const { force, patchType, fieldValidation } = resource;
   return {
     ok: true,
     written: located.objects,
-    tasks: inOrder(operation, located.objects).map((object) => ({
+    tasks: sortForOperation(operation, located.objects).map((object) => ({
       operation,
       object,
       force,
@@ -78,14 +84,14 @@ async function render({ action, scope, kube, task, defined }: Attempt): Promise<
 }
 
 /** Checks all objects for name collisions before creating any, so that the action is not left half done. */
-async function findObstacle(tasks: ObjectTask[], attempt: Attempt): Promise<AttemptResult | undefined> {
+async function findCollision(tasks: ObjectTask[], attempt: Attempt): Promise<AttemptResult | undefined> {
   if (tasks.length === 1) return undefined;
   for (const { operation, object } of tasks) {
     if (operation !== 'Create') continue;
     const key = keyOf(object);
     // A kind defined by the manifest itself is not served until its CRD is applied.
-    const found = await lookUp(attempt.kube, key, attempt.signal);
-    const effect = found === undefined ? undefined : collision(found, key, attempt);
+    const found = await getObjectIfServed(attempt.kube, key, attempt.signal);
+    const effect = found === undefined ? undefined : checkCreateCollision(found, key, attempt);
     if (effect?.kind === 'failed') return effect;
     if (effect?.kind === 'retry') return { ...effect, round: 'Unclear' };
   }
@@ -93,20 +99,20 @@ async function findObstacle(tasks: ObjectTask[], attempt: Attempt): Promise<Atte
 }
 
 /** A newly established CRD may not be served by every API server replica yet. */
-function definedJustNow(error: unknown, task: ObjectTask, written: KubeObject[]): ObjectEffect | undefined {
-  if (!isKindNotFound(error) || definitionOf(task.object, written) === undefined) return undefined;
+function retryIfCrdIsNew(error: unknown, task: ObjectTask, written: KubeObject[]): ObjectEffect | undefined {
+  if (!isKindNotFound(error) || findCrdSpec(task.object, written) === undefined) return undefined;
   return { kind: 'retry', reason: 'KindNotFound', message: `${error.message} (not yet)`, effect: 'None' };
 }
 
 /** References are listed in manifest order, regardless of the write order. */
-function outputsFor(written: KubeObject[]): OutputsOf {
+function outputsFor(written: KubeObject[]): OutputsBuilder {
   const keys = written.map(keyOf);
-  const place = (reference: ObjectReference): number => {
-    const key = keyIn(reference);
+  const indexOf = (reference: ObjectReference): number => {
+    const key = keyFromReference(reference);
     return key === undefined ? -1 : keys.findIndex((one) => isSameKey(one, key));
   };
   return (references, created) => {
-    const resourceRefs = [...references].sort((a, b) => place(a) - place(b));
+    const resourceRefs = [...references].sort((a, b) => indexOf(a) - indexOf(b));
     const [first] = resourceRefs;
     return {
       ...(written.length === 1 && first !== undefined && { resourceRef: first }),

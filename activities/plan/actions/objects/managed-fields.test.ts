@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { KubeObject } from '../../../../kube/object.js';
-import { describeTaken, takenAway } from './managed-fields.js';
+import { describeRemovedFields, findRemovedFields } from './managed-fields.js';
 
 const OWN = 'drover/p/a/0123456789ab';
 const container = (fields: object) => ({ 'k:{"name":"web"}': { '.': {}, 'f:name': {}, ...fields } });
@@ -37,23 +37,23 @@ it('lists the fields that an apply removed, with their new values', () => {
     { replicas: 1, containers: [{ name: 'web', image: 'x' }], keys: ['y'] },
     { 'f:spec': { 'f:containers': container({ 'f:image': {} }) } },
   );
-  const taken = takenAway(before, after, OWN);
+  const taken = findRemovedFields(before, after, OWN);
   expect(taken).toEqual([
     { path: 'metadata.labels["app.kubernetes.io/name"]', now: undefined },
     { path: 'spec.replicas', now: 1 },
     { path: 'spec.containers[name="web"].env', now: undefined },
     { path: 'spec.keys["x"]', now: undefined },
   ]);
-  expect(describeTaken(taken)).toContain('spec.replicas (now 1)');
+  expect(describeRemovedFields(taken)).toContain('spec.replicas (now 1)');
 });
 
 it('omits a field that remains because another manager also owns it', () => {
   const before = object({ replicas: 3 }, { 'f:spec': { 'f:replicas': {} } });
-  expect(takenAway(before, object({ replicas: 3 }, undefined), OWN)).toEqual([]);
-  expect(takenAway(undefined, before, OWN)).toEqual([]);
-  expect(takenAway(before, object({}, undefined), 'drover')).toEqual([]);
+  expect(findRemovedFields(before, object({ replicas: 3 }, undefined), OWN)).toEqual([]);
+  expect(findRemovedFields(undefined, before, OWN)).toEqual([]);
+  expect(findRemovedFields(before, object({}, undefined), 'drover')).toEqual([]);
 });
 
 it('omits string values, which may be secret', () => {
-  expect(describeTaken([{ path: 'data.password', now: 'hunter2' }])).toBe('data.password');
+  expect(describeRemovedFields([{ path: 'data.password', now: 'hunter2' }])).toBe('data.password');
 });

@@ -3,9 +3,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
 import type { KubeObject, ManagedFields } from '../../../../kube/object.js';
-import { listed } from './ownership.js';
+import { formatTruncatedList } from './ownership.js';
 import { fieldPath, joinMasks } from './restore.js';
-import type { Mask } from './restore.js';
+import type { FieldMask } from './restore.js';
 
 /** Whether an entry belongs to this manager's server-side apply. */
 export const isAppliedBy =
@@ -30,7 +30,7 @@ export function isMarkWrittenBy(object: KubeObject, manager: string): boolean {
  * later apply that omitted them has removed them. A record keeps only the entries of the manager that was about to
  * apply.
  */
-export function recordedFields(object: KubeObject): Mask | undefined {
+export function recordedFields(object: KubeObject): FieldMask | undefined {
   const masks = (object.metadata.managedFields ?? []).flatMap(({ operation, fieldsV1 }) =>
     operation === 'Apply' && fieldsV1 !== undefined ? [maskOfFields(fieldsV1)] : [],
   );
@@ -38,8 +38,8 @@ export function recordedFields(object: KubeObject): Mask | undefined {
 }
 
 /** A list counts as one field, whichever of its elements are owned. */
-function maskOfFields(fields: Record<string, unknown>): Mask {
-  const inner: { [key: string]: Mask } = {};
+function maskOfFields(fields: Record<string, unknown>): FieldMask {
+  const inner: { [key: string]: FieldMask } = {};
   for (const [key, value] of Object.entries(fields)) {
     if (key === '.') continue;
     if (!key.startsWith('f:')) return true;
@@ -49,7 +49,7 @@ function maskOfFields(fields: Record<string, unknown>): Mask {
 }
 
 /** A field that an apply removed. */
-export interface TakenField {
+export interface RemovedField {
   /** A readable path, such as `spec.replicas` or `spec.template.spec.containers[name="web"].env`. */
   path: string;
   /** The value that the server put in its place, if any. */
@@ -60,25 +60,29 @@ export interface TakenField {
  * Finds the fields that a server-side apply removed: those that its manager owned before and no longer specifies. A
  * field that another manager also owns is unchanged and is not listed.
  */
-export function takenAway(before: KubeObject | undefined, stored: KubeObject, manager: string): TakenField[] {
+export function findRemovedFields(
+  before: KubeObject | undefined,
+  stored: KubeObject,
+  manager: string,
+): RemovedField[] {
   const owned = (object: KubeObject | undefined): Record<string, unknown> | undefined =>
     object?.metadata.managedFields?.find(isAppliedBy(manager))?.fieldsV1;
   const had = owned(before);
   if (had === undefined) return [];
-  const taken: TakenField[] = [];
-  compare({ had, has: owned(stored), before, now: stored }, '', taken);
-  return taken;
+  const removed: RemovedField[] = [];
+  compare({ had, has: owned(stored), before, now: stored }, '', removed);
+  return removed;
 }
 
 /** The owned fields and the value at one path, before and after the apply. */
-interface Place {
+interface FieldState {
   had: Record<string, unknown>;
   has: unknown;
   before: unknown;
   now: unknown;
 }
 
-function compare({ had, has, before, now }: Place, path: string, taken: TakenField[]): void {
+function compare({ had, has, before, now }: FieldState, path: string, removed: RemovedField[]): void {
   for (const [key, owned] of Object.entries(had)) {
     if (key === '.') continue;
     const inner: Record<string, unknown> = isObject(owned) ? owned : {};
@@ -87,9 +91,9 @@ function compare({ had, has, before, now }: Place, path: string, taken: TakenFie
     const [was, is] = [valueAt(before, key), valueAt(now, key)];
     if (was === undefined || (still !== undefined && isLeaf)) continue;
     const where = path + elementPath(path, key);
-    if (is === undefined) taken.push({ path: where, now: undefined });
-    else if (!isLeaf) compare({ had: inner, has: still, before: was, now: is }, where, taken);
-    else if (!isDeepStrictEqual(was, is)) taken.push({ path: where, now: is });
+    if (is === undefined) removed.push({ path: where, now: undefined });
+    else if (!isLeaf) compare({ had: inner, has: still, before: was, now: is }, where, removed);
+    else if (!isDeepStrictEqual(was, is)) removed.push({ path: where, now: is });
   }
 }
 
@@ -125,9 +129,9 @@ function elementPath(path: string, element: string): string {
 const NAMED_FIELDS = 8;
 
 /** Formats fields for a message. The current value is shown only if it cannot be a secret. */
-export function describeTaken(taken: readonly TakenField[]): string {
-  const names = taken.map(({ path, now }) =>
+export function describeRemovedFields(removed: readonly RemovedField[]): string {
+  const names = removed.map(({ path, now }) =>
     typeof now === 'number' || typeof now === 'boolean' ? `${path} (now ${now})` : path,
   );
-  return listed(names, NAMED_FIELDS);
+  return formatTruncatedList(names, NAMED_FIELDS);
 }

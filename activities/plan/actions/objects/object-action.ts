@@ -13,10 +13,10 @@ export type ObjectHandlerOptions = EffectBounds;
 export const FINALIZER_WAIT_MS = 300_000;
 
 /** Builds an action's outputs from its object references. */
-export type OutputsOf = (references: ObjectReference[], created: ObjectReference[]) => ActionOutputs;
+export type OutputsBuilder = (references: ObjectReference[], created: ObjectReference[]) => ActionOutputs;
 
 /** The result for invalid input. */
-export const refused = (refusal: Refusal): Extract<AttemptResult, { kind: 'failed' }> => ({
+export const refusalResult = (refusal: Refusal): Extract<AttemptResult, { kind: 'failed' }> => ({
   kind: 'failed',
   ...refusal,
   effect: 'None',
@@ -25,10 +25,10 @@ export const refused = (refusal: Refusal): Extract<AttemptResult, { kind: 'faile
 /**
  * Whether the run was started by a release without seals. Its records are verified by the digest that the run holds.
  */
-export const isUnsealed = ({ task }: Attempt): boolean => task.run.seal === undefined;
+export const isUnsealedRun = ({ task }: Attempt): boolean => task.run.seal === undefined;
 
 /** The result of settling an automatic undo. The undo is idempotent, so there is nothing to find out. */
-export const settleUndo = (): AttemptResult => ({
+export const interruptedUndoResult = (): AttemptResult => ({
   kind: 'failed',
   reason: 'Interrupted',
   message:

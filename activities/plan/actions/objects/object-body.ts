@@ -20,7 +20,7 @@ export function withoutManagedFields(object: KubeObject): KubeObject {
  * fields assigned by the server or a controller. Without them, the PUT would be rejected or would detach the object
  * from its backing resource.
  */
-export function replacement(object: KubeObject, current: KubeObject): KubeObject {
+export function buildReplaceBody(object: KubeObject, current: KubeObject): KubeObject {
   const { finalizers, ownerReferences, uid, resourceVersion } = current.metadata;
   const body: KubeObject = {
     ...object,
@@ -49,7 +49,7 @@ const ASSIGNED: Record<string, readonly string[]> = {
 };
 
 /** Adds a resourceVersion precondition to a body. */
-export function withPin<T extends { metadata?: unknown }>(body: T, pin: string | undefined): T {
+export function withResourceVersion<T extends { metadata?: unknown }>(body: T, pin: string | undefined): T {
   if (pin === undefined) return body;
   return { ...body, metadata: { ...(isObject(body.metadata) ? body.metadata : {}), resourceVersion: pin } };
 }

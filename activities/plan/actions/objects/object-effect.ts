@@ -3,7 +3,7 @@
  * response, and reports what it created so that an undo removes only that (S3.9, S3.11).
  */
 import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
-import { describeLosses, KEEP_THE_REST, lostItems } from '../../../../api/core/named-lists.js';
+import { describeLosses, KEEP_OMITTED_ITEMS_HINT, findLostItems } from '../../../../api/core/named-lists.js';
 import type { LostItems } from '../../../../api/core/named-lists.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import type { ObjectReference } from '../../../../api/core/schema.js';
@@ -13,12 +13,12 @@ import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { Attempt } from '../../attempt/handler.js';
-import { describeTaken, takenAway } from './managed-fields.js';
+import { describeRemovedFields, findRemovedFields } from './managed-fields.js';
 import { isMarkedBy, withMarks } from '../../objects/marks.js';
-import { patchBody, replacement, withoutManagedFields, withPin } from './object-body.js';
+import { patchBody, buildReplaceBody, withoutManagedFields, withResourceVersion } from './object-body.js';
 import { deleteObject, replacedMessage } from '../../objects/object-delete.js';
 import { referenceTo } from '../../objects/objects.js';
-import { describeConflicts, ownershipConflicts, withOthers } from './ownership.js';
+import { describeConflicts, ownershipConflicts, conflictsWithOtherManagers } from './ownership.js';
 
 /** The result of one operation. `KubeError`s are thrown instead. */
 export type ObjectEffect =
@@ -45,7 +45,7 @@ export interface EffectBounds {
 /** Number of read-modify-write tries within one attempt. */
 const WRITE_TRIES = 5;
 
-export async function carryOut(
+export async function executeObjectTask(
   task: ObjectTask,
   attempt: Attempt,
   bounds: EffectBounds,
@@ -54,8 +54,8 @@ export async function carryOut(
     return await operate(task, attempt, bounds);
   } catch (error) {
     const { uid, resourceVersion } = task.object.metadata;
-    const isOwnCondition = isConflict(error) && (uid !== undefined || resourceVersion !== undefined);
-    if (!isOwnCondition) throw error;
+    const isManifestPrecondition = isConflict(error) && (uid !== undefined || resourceVersion !== undefined);
+    if (!isManifestPrecondition) throw error;
     return {
       kind: 'failed',
       reason: 'Conflict',
@@ -84,12 +84,16 @@ function operate(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): Prom
  * Returns why an existing object blocks a Create, or undefined if it does not. An object created by this action is
  * adopted.
  */
-export function collision(found: KubeObject, key: ObjectKey, attempt: Attempt): ObjectEffect | undefined {
+export function checkCreateCollision(
+  found: KubeObject,
+  key: ObjectKey,
+  attempt: Attempt,
+): ObjectEffect | undefined {
   if (found.metadata.deletionTimestamp !== undefined) {
     return {
       kind: 'retry',
       reason: 'StillTerminating',
-      message: `${describeKey(key)} is still being deleted${finalizersOf(found)}; it can be created when it is gone`,
+      message: `${describeKey(key)} is still being deleted${describeFinalizers(found)}; it can be created when it is gone`,
       effect: 'None',
     };
   }
@@ -97,7 +101,7 @@ export function collision(found: KubeObject, key: ObjectKey, attempt: Attempt): 
   return {
     kind: 'failed',
     reason: 'AlreadyExists',
-    message: `${describeKey(key)} already exists and does not belong to this action (${originOf(found)}); it was not changed. Remove or rename it, or use operation Apply to take it over`,
+    message: `${describeKey(key)} already exists and does not belong to this action (${describeOrigin(found)}); it was not changed. Remove or rename it, or use operation Apply to take it over`,
     effect: 'None',
   };
 }
@@ -106,14 +110,14 @@ export function collision(found: KubeObject, key: ObjectKey, attempt: Attempt): 
  * The field validation mode for a write. An undo is not validated, so restoring the prior state is never rejected for
  * its fields.
  */
-export const validationOf = (
+export const fieldValidationFor = (
   { fieldValidation = 'Strict' }: Pick<ObjectTask, 'fieldValidation'>,
   direction: 'forward' | 'undo',
 ): FieldValidation | undefined => (direction === 'undo' ? undefined : fieldValidation);
 
 const writeOptions = (task: ObjectTask, { manager, signal, task: { direction } }: Attempt) => ({
   fieldManager: manager,
-  fieldValidation: validationOf(task, direction),
+  fieldValidation: fieldValidationFor(task, direction),
   signal,
 });
 
@@ -138,7 +142,7 @@ async function create(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect>
     };
   }
   const note = 'already created by an earlier attempt';
-  return collision(found, key, attempt) ?? done(key, found, { created: true, notes: [note] });
+  return checkCreateCollision(found, key, attempt) ?? done(key, found, { created: true, notes: [note] });
 }
 
 async function apply(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> {
@@ -147,8 +151,12 @@ async function apply(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> 
   const before = await stateBefore(task, key, attempt);
   const body = withMarks(withoutManagedFields(task.object), attempt);
   const send = (force: boolean): Promise<Written> =>
-    pinned(task, (pin) =>
-      kube.patch(key, withPin(body, pin), { kind: 'apply', force, ...writeOptions(task, attempt) }),
+    writeWithPrecondition(task, (pin) =>
+      kube.patch(key, withResourceVersion(body, pin), {
+        kind: 'apply',
+        force,
+        ...writeOptions(task, attempt),
+      }),
     );
   attempt.beforeEffect();
   let written: Written;
@@ -158,7 +166,7 @@ async function apply(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> 
   } catch (error) {
     const conflicts = ownershipConflicts(error);
     if (conflicts === undefined) throw error;
-    const others = withOthers(conflicts, manager);
+    const others = conflictsWithOtherManagers(conflicts, manager);
     if (task.force === false && others.length > 0) {
       return {
         kind: 'failed',
@@ -170,21 +178,24 @@ async function apply(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> 
     written = await send(true);
     if (others.length > 0) note = `took ownership from other managers: ${describeConflicts(others)}`;
   }
-  const taken = takenAway(before.object, written.stored, manager);
+  const removed = findRemovedFields(before.object, written.stored, manager);
   return done(key, written.stored, {
     created: !before.existed,
     exact: written.exact,
-    notes: [note, taken.length === 0 ? undefined : takenMessage('removed', describeTaken(taken))],
+    notes: [
+      note,
+      removed.length === 0 ? undefined : formatRemovedFields('removed', describeRemovedFields(removed)),
+    ],
   });
 }
 
 /** The message for fields that an apply removes. */
-export const takenMessage = (verb: string, fields: string): string =>
+export const formatRemovedFields = (verb: string, fields: string): string =>
   `${verb} fields that this action set earlier and no longer specifies: ${fields}`;
 
 /** The message for list items that a merge patch removes. */
-export const lossMessage = (losses: readonly LostItems[]): string =>
-  `a merge patch replaces whole lists, so omitted items are removed: ${describeLosses(losses)}; ${KEEP_THE_REST}`;
+export const formatLostListItems = (losses: readonly LostItems[]): string =>
+  `a merge patch replaces whole lists, so omitted items are removed: ${describeLosses(losses)}; ${KEEP_OMITTED_ITEMS_HINT}`;
 
 async function patch(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> {
   const { object, patchType = 'merge', prior } = task;
@@ -192,14 +203,17 @@ async function patch(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> 
   const body = patchBody(withMarks(object, attempt));
   attempt.beforeEffect();
   try {
-    const { stored, exact } = await pinned(task, (pin) =>
-      attempt.kube.patch(key, withPin(body, pin), { kind: patchType, ...writeOptions(task, attempt) }),
+    const { stored, exact } = await writeWithPrecondition(task, (pin) =>
+      attempt.kube.patch(key, withResourceVersion(body, pin), {
+        kind: patchType,
+        ...writeOptions(task, attempt),
+      }),
     );
-    const lost = patchType === 'merge' ? lostItems(patchBody(object), prior?.object, stored) : [];
-    const notes = lost.length === 0 ? [] : [lossMessage(lost)];
+    const lost = patchType === 'merge' ? findLostItems(patchBody(object), prior?.object, stored) : [];
+    const notes = lost.length === 0 ? [] : [formatLostListItems(lost)];
     return done(key, stored, { created: false, exact, notes });
   } catch (error) {
-    if (isNotFound(error)) return notThere(key, 'patched', 'Apply');
+    if (isNotFound(error)) return notFoundEffect(key, 'patched', 'Apply');
     throw error;
   }
 }
@@ -210,13 +224,13 @@ async function replace(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect
   const key = keyOf(object);
   for (let tries = 1; ; tries += 1) {
     const current = await kube.get(key, { signal });
-    if (current === undefined) return notThere(key, 'replaced', 'Apply or Create');
+    if (current === undefined) return notFoundEffect(key, 'replaced', 'Apply or Create');
     attempt.beforeEffect();
     try {
-      const body = replacement(withMarks(object, attempt), current);
+      const body = buildReplaceBody(withMarks(object, attempt), current);
       return done(key, await kube.replace(body, writeOptions(task, attempt)), { created: false });
     } catch (error) {
-      if (isNotFound(error)) return notThere(key, 'replaced', 'Apply or Create');
+      if (isNotFound(error)) return notFoundEffect(key, 'replaced', 'Apply or Create');
       if (!isConflict(error) || tries >= WRITE_TRIES) throw error;
     }
   }
@@ -287,7 +301,7 @@ interface Written {
  * write, and the undo can restore every field. If another client has written since, the write is resent without the
  * precondition, and the undo restores only the fields that the action specifies.
  */
-async function pinned(
+async function writeWithPrecondition(
   { prior, object }: ObjectTask,
   send: (pin: string | undefined) => Promise<KubeObject>,
 ): Promise<Written> {
@@ -299,8 +313,8 @@ async function pinned(
       // An apply recreates an object that has been deleted since.
       return { stored, exact: stored.metadata.uid === uid };
     } catch (error) {
-      const isMoved = (isConflict(error) && ownershipConflicts(error) === undefined) || isNotFound(error);
-      if (!isMoved) throw error;
+      const hasChanged = (isConflict(error) && ownershipConflicts(error) === undefined) || isNotFound(error);
+      if (!hasChanged) throw error;
     }
   }
   return { stored: await send(undefined), exact: false };
@@ -322,7 +336,7 @@ function done(
   };
 }
 
-function notThere(key: ObjectKey, verb: string, instead: string): ObjectEffect {
+function notFoundEffect(key: ObjectKey, verb: string, instead: string): ObjectEffect {
   return {
     kind: 'failed',
     reason: 'NotFound',
@@ -331,7 +345,7 @@ function notThere(key: ObjectKey, verb: string, instead: string): ObjectEffect {
   };
 }
 
-function originOf(found: KubeObject): string {
+function describeOrigin(found: KubeObject): string {
   const execution = found.metadata.labels?.[LABELS.execution];
   if (execution !== undefined) {
     return `created by execution ${execution}, key ${found.metadata.annotations?.[ANNOTATIONS.key] ?? 'unknown'}`;
@@ -340,7 +354,7 @@ function originOf(found: KubeObject): string {
   return `created ${found.metadata.creationTimestamp ?? 'at an unknown time'}${manager === undefined ? '' : ` by "${manager}"`}`;
 }
 
-function finalizersOf(object: KubeObject): string {
+function describeFinalizers(object: KubeObject): string {
   const { finalizers } = object.metadata;
   return finalizers === undefined || finalizers.length === 0 ? '' : ` (finalizers: ${finalizers.join(', ')})`;
 }

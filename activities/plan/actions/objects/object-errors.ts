@@ -1,5 +1,5 @@
 /** Interprets errors that occur partway through an action on several objects. */
-import { nonTexts } from '../../../../api/plan/validate/text-maps.js';
+import { findNonStringValues } from '../../../../api/plan/validate/text-maps.js';
 import { keyOf } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
@@ -13,22 +13,22 @@ import type { ObjectTask } from '../../objects/object-task.js';
  * Converts an error thrown partway through an action into a result. Errors that reveal nothing about the effect are
  * rethrown to the attempt runner.
  */
-export function afterError(
+export function objectErrorToResult(
   error: unknown,
   task: ObjectTask | undefined,
   attempt: Attempt,
-  soFar: 'Done' | 'None' | 'Unknown',
+  effectSoFar: 'Done' | 'None' | 'Unknown',
 ): Extract<AttemptResult, { kind: 'retry' | 'failed' | 'interrupted' }> {
   if (error instanceof StaleAttempt) throw error;
-  if (attempt.signal.aborted) return { kind: 'interrupted', effect: soFar };
+  if (attempt.signal.aborted) return { kind: 'interrupted', effect: effectSoFar };
   if (!(error instanceof KubeError)) throw error;
   // A rejected write had no effect. But a rejected read after an accepted delete reveals nothing about the delete.
   const deletes = task?.operation === 'Delete' || task?.operation === 'Replace';
   const isRefused = isSchemaFault(error) || (!deletes && !isUnanswered(error));
-  const isCertain = soFar === 'Unknown' && isRefused;
-  const effect = isCertain ? 'None' : soFar;
-  const told = task === undefined ? error : aboutObject(error, task.object);
-  return fromKubeError(told, { identity: attempt.identity, effect });
+  const isCertain = effectSoFar === 'Unknown' && isRefused;
+  const effect = isCertain ? 'None' : effectSoFar;
+  const annotated = task === undefined ? error : addObjectContext(error, task.object);
+  return fromKubeError(annotated, { identity: attempt.identity, effect });
 }
 
 const isUnanswered = (error: KubeError): boolean => error.code === 0 || error.code >= 500;
@@ -40,10 +40,10 @@ const NAMED_FIELDS = 5;
  * Adds the object's name to an error that lacks it. Also lists the fields that should be strings, which the API server
  * identifies poorly.
  */
-export function aboutObject(error: KubeError, object: KubeObject): KubeError {
+export function addObjectContext(error: KubeError, object: KubeObject): KubeError {
   const { code, reason, retryAfterMs, details } = error;
   const shown = error.message.includes(object.metadata.name) ? [] : [`${describeKey(keyOf(object))}: `];
-  const fields = isSchemaFault(error) ? nonTexts(object).map(({ path }) => path) : [];
+  const fields = isSchemaFault(error) ? findNonStringValues(object).map(({ path }) => path) : [];
   const named = fields.length === 0 ? [] : [` (not a string: ${fields.slice(0, NAMED_FIELDS).join(', ')})`];
   if (shown.length + named.length === 0) return error;
   return new KubeError([...shown, error.message, ...named].join(''), {

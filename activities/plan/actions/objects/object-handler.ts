@@ -5,18 +5,18 @@ import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { Attempt, AttemptResult, Handler } from '../../attempt/handler.js';
-import { isAutomaticUndo, refused, settleUndo } from './object-action.js';
-import type { OutputsOf } from './object-action.js';
-import { captureAll, performAll } from './object-perform.js';
-import type { Performed } from './object-perform.js';
-import { settleAll } from './object-settle.js';
-import { undoAll } from './object-undo-all.js';
-import { carryOut } from './object-effect.js';
+import { isAutomaticUndo, refusalResult, interruptedUndoResult } from './object-action.js';
+import type { OutputsBuilder } from './object-action.js';
+import { capturePriorState, performObjectTasks } from './object-perform.js';
+import type { PerformedTasks } from './object-perform.js';
+import { settleObjectTasks } from './object-settle.js';
+import { undoObjectTasks } from './object-undo-all.js';
+import { executeObjectTask } from './object-effect.js';
 import type { EffectBounds, ObjectEffect } from './object-effect.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 
 /** A rendered plan, or a validation error. */
-export type Rendered<Plan extends ObjectPlan> = Plan | ({ ok: false } & Refusal);
+export type RenderedPlan<Plan extends ObjectPlan> = Plan | ({ ok: false } & Refusal);
 
 /** The writes that an action will perform. */
 export interface ObjectPlan {
@@ -32,14 +32,14 @@ export interface ObjectRules<Plan extends ObjectPlan> {
    * With purpose `find`, only identifies the objects that were written, and skips checks that depend on the current
    * cluster state.
    */
-  render: (attempt: Attempt, purpose: 'act' | 'find') => Promise<Rendered<Plan>>;
-  outputsOf: (plan: Plan) => OutputsOf;
+  render: (attempt: Attempt, purpose: 'act' | 'find') => Promise<RenderedPlan<Plan>>;
+  outputsOf: (plan: Plan) => OutputsBuilder;
   /** Returns a result if the action must not start. */
   obstacle?: (plan: Plan, attempt: Attempt) => Promise<AttemptResult | undefined>;
   /** Executes one task. Defaults to the task's standard operation. */
   perform?: (task: ObjectTask, attempt: Attempt, plan: Plan) => Promise<ObjectEffect>;
   /** Builds the result once all tasks have run. Defaults to success. */
-  conclude?: (plan: Plan, performed: Performed, attempt: Attempt) => Promise<AttemptResult>;
+  conclude?: (plan: Plan, performed: PerformedTasks, attempt: Attempt) => Promise<AttemptResult>;
   /** Called with an object that an undo is about to delete. */
   beforeDelete?: (object: KubeObject, attempt: Attempt) => Promise<string | undefined>;
 }
@@ -54,7 +54,7 @@ export function createObjectHandler<Plan extends ObjectPlan>(
 ): ObjectHandler {
   const { perform, beforeDelete } = rules;
   /** Validates all objects before any is written. */
-  const render = async (attempt: Attempt): Promise<Rendered<Plan>> => {
+  const render = async (attempt: Attempt): Promise<RenderedPlan<Plan>> => {
     const plan = await rules.render(attempt, 'act');
     if (!plan.ok) return plan;
     const refusals = plan.tasks.map(({ object, operation }) =>
@@ -72,31 +72,31 @@ export function createObjectHandler<Plan extends ObjectPlan>(
     },
     async run(attempt) {
       const plan = await render(attempt);
-      if (!plan.ok) return refused(plan);
+      if (!plan.ok) return refusalResult(plan);
       const obstacle = await rules.obstacle?.(plan, attempt);
       if (obstacle !== undefined) return obstacle;
-      const performed = await performAll(plan.tasks, attempt, {
+      const performed = await performObjectTasks(plan.tasks, attempt, {
         outputsOf: rules.outputsOf(plan),
         perform: (task, tracked) =>
-          perform === undefined ? carryOut(task, tracked, bounds) : perform(task, tracked, plan),
+          perform === undefined ? executeObjectTask(task, tracked, bounds) : perform(task, tracked, plan),
       });
       if (performed.stopped !== undefined) return performed.stopped;
-      return rules.conclude?.(plan, performed, attempt) ?? succeeded(performed, [performed.notes]);
+      return rules.conclude?.(plan, performed, attempt) ?? succeededWithNotes(performed, [performed.notes]);
     },
     async capture(attempt) {
       const plan = await render(attempt);
       if (!plan.ok) return { kind: 'failed', reason: plan.reason, message: plan.message };
-      return captureAll(plan.tasks, attempt);
+      return capturePriorState(plan.tasks, attempt);
     },
     async leftovers(attempt) {
       const plan = await rules.render(attempt, 'find');
-      if (!plan.ok) return refused(plan);
+      if (!plan.ok) return refusalResult(plan);
       return plan.tasks.flatMap(({ operation, object }) =>
         operation === 'Patch' || operation === 'Delete' ? [] : [{ key: keyOf(object) }],
       );
     },
     async undo(attempt) {
-      return undoAll(attempt, {
+      return undoObjectTasks(attempt, {
         bounds,
         forwardTasks: async () => {
           const plan = await rules.render(attempt, 'find');
@@ -108,34 +108,37 @@ export function createObjectHandler<Plan extends ObjectPlan>(
       });
     },
     async settle(attempt) {
-      if (isAutomaticUndo(attempt)) return settleUndo();
+      if (isAutomaticUndo(attempt)) return interruptedUndoResult();
       const plan = await rules.render(attempt, 'find');
-      return plan.ok ? settleAll(plan.tasks, attempt, rules.outputsOf(plan)) : refused(plan);
+      return plan.ok ? settleObjectTasks(plan.tasks, attempt, rules.outputsOf(plan)) : refusalResult(plan);
     },
   };
 }
 
 /** A success result with additional notes for the user. */
-export function succeeded(performed: Performed, notes: readonly (string | undefined)[]): AttemptResult {
-  const message = joined(notes);
+export function succeededWithNotes(
+  performed: PerformedTasks,
+  notes: readonly (string | undefined)[],
+): AttemptResult {
+  const message = joinNotes(notes);
   return { kind: 'succeeded', outputs: performed.outputs, ...(message !== undefined && { message }) };
 }
 
 /** Joins the parts of a message that are present. */
-export function joined(parts: readonly (string | undefined)[]): string | undefined {
+export function joinNotes(parts: readonly (string | undefined)[]): string | undefined {
   const present = parts.filter((part) => part !== undefined);
   return present.length === 0 ? undefined : present.join('; ');
 }
 
 /** Builds the outputs for an action type that writes one object. */
-export const oneReference =
-  (field: 'localizationRef' | 'globalizationRef' | 'helmChartRef' | 'subscriptionRef'): OutputsOf =>
+export const singleReferenceOutputs =
+  (field: 'localizationRef' | 'globalizationRef' | 'helmChartRef' | 'subscriptionRef'): OutputsBuilder =>
   (references: ObjectReference[], created: ObjectReference[]): ActionOutputs => ({
     ...(references[0] !== undefined && { [field]: references[0] }),
     ...(created.length > 0 && { created }),
   });
 
-export const invalid = (message: string): { ok: false } & Refusal => ({
+export const invalidSpecRefusal = (message: string): { ok: false } & Refusal => ({
   ok: false,
   reason: 'InvalidSpec',
   message,

@@ -5,16 +5,16 @@ import { describeKey } from '../../../../kube/object.js';
 import type { CaptureOutcome } from '../../../../workflows/plan/contract-tasks.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import type { ObjectTask } from '../../objects/object-task.js';
-import { isSameKey, keyIn, withoutServerFields } from '../../objects/objects.js';
+import { isSameKey, keyFromReference, withoutServerFields } from '../../objects/objects.js';
 import type { AfterDocument, PriorState } from '../../objects/prior.js';
-import { forwardOwner, isUnsealed, refused } from './object-action.js';
-import type { OutputsOf } from './object-action.js';
-import { readPrior } from './object-capture.js';
+import { forwardOwner, isUnsealedRun, refusalResult } from './object-action.js';
+import type { OutputsBuilder } from './object-action.js';
+import { readPriorDocuments } from './object-capture.js';
 import type { ObjectEffect } from './object-effect.js';
-import { afterError } from './object-errors.js';
+import { objectErrorToResult } from './object-errors.js';
 
 /** The tasks executed so far, and how execution ended. */
-export interface Performed {
+export interface PerformedTasks {
   effects: Extract<ObjectEffect, { kind: 'done' }>[];
   outputs: ActionOutputs;
   /** Notes for the user, joined. Undefined if there are none. */
@@ -28,18 +28,18 @@ export interface Performed {
 type Done = Extract<ObjectEffect, { kind: 'done' }>;
 
 /** Executes tasks in order, stopping at the first failure. */
-export async function performAll(
+export async function performObjectTasks(
   tasks: ObjectTask[],
   attempt: Attempt,
   options: {
-    outputsOf: OutputsOf;
+    outputsOf: OutputsBuilder;
     perform: (task: ObjectTask, attempt: Attempt) => Promise<ObjectEffect>;
   },
-): Promise<Performed> {
+): Promise<PerformedTasks> {
   const ref = attempt.task.direction === 'forward' ? attempt.task.prior : undefined;
   const effects: Done[] = [];
   let state: PriorState | undefined;
-  const performed = (stopped?: AttemptResult): Performed => {
+  const performed = (stopped?: AttemptResult): PerformedTasks => {
     const created = effects.filter((effect) => effect.created).map((effect) => effect.reference);
     const notes = effects.flatMap((effect) => effect.note ?? []);
     const references = effects.map((effect) => effect.reference);
@@ -56,8 +56,8 @@ export async function performAll(
   };
 
   if (ref !== undefined) {
-    const found = await attempt.priors.find(forwardOwner(attempt), ref, { byDigest: isUnsealed(attempt) });
-    if (!found.ok) return performed(refused(found));
+    const found = await attempt.priors.find(forwardOwner(attempt), ref, { byDigest: isUnsealedRun(attempt) });
+    if (!found.ok) return performed(refusalResult(found));
     state = found.state;
   }
   const perform = performOne(attempt, options.perform);
@@ -69,10 +69,10 @@ export async function performAll(
       effects.push(effect);
       continue;
     }
-    await keepAfter(attempt, state, effects);
-    return performed(complete(effect.stopped, effects, performed().outputs, tasks.length));
+    await recordAfterState(attempt, state, effects);
+    return performed(withPartialProgress(effect.stopped, effects, performed().outputs, tasks.length));
   }
-  await keepAfter(attempt, state, effects);
+  await recordAfterState(attempt, state, effects);
   return performed();
 }
 
@@ -98,21 +98,21 @@ function performOne(
       attempt.signal.throwIfAborted();
       effect = await perform(task, tracked);
     } catch (error) {
-      const happened = isAfterOthers ? 'Done' : began ? 'Unknown' : 'None';
-      return { kind: 'stopped', stopped: afterError(error, task, attempt, happened) };
+      const effectSoFar = isAfterOthers ? 'Done' : began ? 'Unknown' : 'None';
+      return { kind: 'stopped', stopped: objectErrorToResult(error, task, attempt, effectSoFar) };
     }
     if (effect.kind === 'done') return effect;
-    const happened = isAfterOthers ? 'Done' : effect.effect;
+    const effectSoFar = isAfterOthers ? 'Done' : effect.effect;
     const stopped: AttemptResult =
       effect.kind === 'failed'
-        ? { ...effect, effect: happened }
-        : { ...effect, effect: happened, round: 'Unclear' };
+        ? { ...effect, effect: effectSoFar }
+        : { ...effect, effect: effectSoFar, round: 'Unclear' };
     return { kind: 'stopped', stopped };
   };
 }
 
 /** Records the objects' state after the writes. An undo compares against it. */
-async function keepAfter(
+async function recordAfterState(
   attempt: Attempt,
   state: PriorState | undefined,
   effects: readonly Done[],
@@ -120,7 +120,7 @@ async function keepAfter(
   const { prior } = attempt.task;
   if (state === undefined || prior === undefined) return;
   const after = effects.map(({ reference, stored, exact }): AfterDocument => ({
-    key: keyIn(reference) ?? unreachable(reference),
+    key: keyFromReference(reference) ?? unreachable(reference),
     object: stored === null ? null : withoutServerFields(stored),
     ...(exact === true && { exact }),
   }));
@@ -128,9 +128,9 @@ async function keepAfter(
 }
 
 /** Records the objects, or their absence, before the tasks are executed. */
-export async function captureAll(tasks: ObjectTask[], attempt: Attempt): Promise<CaptureOutcome> {
+export async function capturePriorState(tasks: ObjectTask[], attempt: Attempt): Promise<CaptureOutcome> {
   if (tasks.every((task) => task.operation === 'Create')) return { kind: 'none' };
-  const documents = await readPrior(tasks, attempt);
+  const documents = await readPriorDocuments(tasks, attempt);
   attempt.signal.throwIfAborted();
   const recorded = await attempt.priors.record(forwardOwner(attempt), documents, {
     isRepeated: attempt.isRepeated,
@@ -141,9 +141,9 @@ export async function captureAll(tasks: ObjectTask[], attempt: Attempt): Promise
 }
 
 /** Adds the tasks that were already done to a failure result. */
-function complete(
+function withPartialProgress(
   stopped: AttemptResult,
-  effects: Performed['effects'],
+  effects: PerformedTasks['effects'],
   outputs: ActionOutputs,
   total: number,
 ): AttemptResult {

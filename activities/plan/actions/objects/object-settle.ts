@@ -4,36 +4,36 @@ import { describeKey } from '../../../../kube/object.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { isMarkedBy } from '../../objects/marks.js';
 import type { ObjectTask } from '../../objects/object-task.js';
-import { isSameKey, lookUp, referenceTo, withoutServerFields } from '../../objects/objects.js';
+import { isSameKey, getObjectIfServed, referenceTo, withoutServerFields } from '../../objects/objects.js';
 import type { AfterDocument } from '../../objects/prior.js';
-import { forwardOwner, isUnsealed } from './object-action.js';
-import type { OutputsOf } from './object-action.js';
+import { forwardOwner, isUnsealedRun } from './object-action.js';
+import type { OutputsBuilder } from './object-action.js';
 
 /**
  * Determines from the objects' marks whether the tasks were executed. Nothing is running, so there is nothing to stop.
  */
-export async function settleAll(
+export async function settleObjectTasks(
   tasks: ObjectTask[],
   attempt: Attempt,
-  outputsOf: OutputsOf,
+  outputsOf: OutputsBuilder,
 ): Promise<AttemptResult> {
   const { task } = attempt;
   const store = attempt.priors;
   const owner = forwardOwner(attempt);
   const ref = task.direction === 'forward' ? task.prior : undefined;
   const found =
-    ref === undefined ? undefined : await store.find(owner, ref, { byDigest: isUnsealed(attempt) });
+    ref === undefined ? undefined : await store.find(owner, ref, { byDigest: isUnsealedRun(attempt) });
   const state = found?.ok === true ? found.state : undefined;
 
   const references: ObjectReference[] = [];
   const created: ObjectReference[] = [];
   const after: AfterDocument[] = [];
-  const open: string[] = [];
+  const notDone: string[] = [];
   let lost = false;
   for (const { object, operation } of tasks) {
     const key = keyOf(object);
     const prior = state?.documents.find((document) => isSameKey(document.key, key));
-    const current = await lookUp(attempt.kube, key, attempt.signal);
+    const current = await getObjectIfServed(attempt.kube, key, attempt.signal);
     if (operation === 'Delete') {
       const uid = prior?.object?.metadata.uid;
       const isDone =
@@ -42,7 +42,7 @@ export async function settleAll(
         (uid !== undefined && current.metadata.uid !== uid) ||
         current.metadata.deletionTimestamp !== undefined;
       if (!isDone) {
-        open.push(describeKey(key));
+        notDone.push(describeKey(key));
         continue;
       }
       references.push(referenceTo(key, uid));
@@ -50,7 +50,7 @@ export async function settleAll(
       continue;
     }
     if (current === undefined || !isMarkedBy(current, attempt.key)) {
-      open.push(describeKey(key));
+      notDone.push(describeKey(key));
       // A Replace that deletes first may have stopped right after the delete.
       lost ||=
         operation !== 'Create' && current === undefined && prior !== undefined && prior.object !== null;
@@ -67,13 +67,13 @@ export async function settleAll(
   if (missing.length > 0 && ref !== undefined) await store.addAfter(owner, ref, missing);
 
   const outputs = { ...outputsOf(references, created), ...(ref !== undefined && { priorRef: ref }) };
-  if (open.length === 0) {
+  if (notDone.length === 0) {
     return { kind: 'succeeded', outputs, message: 'the write took effect, although its response was lost' };
   }
   return {
     kind: 'failed',
     reason: 'Interrupted',
-    message: references.length === 0 && !lost ? 'it had no effect' : `not done: ${open.join(', ')}`,
+    message: references.length === 0 && !lost ? 'it had no effect' : `not done: ${notDone.join(', ')}`,
     outputs,
     effect: references.length > 0 ? 'Done' : lost ? 'Unknown' : 'None',
   };

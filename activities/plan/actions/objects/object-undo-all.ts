@@ -4,12 +4,12 @@ import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { isMarkedBy } from '../../objects/marks.js';
 import type { ObjectTask } from '../../objects/object-task.js';
-import { isSameKey, keyIn, lookUp } from '../../objects/objects.js';
+import { isSameKey, keyFromReference, getObjectIfServed } from '../../objects/objects.js';
 import type { PriorState } from '../../objects/prior.js';
-import { refused, undoneOwner } from './object-action.js';
+import { refusalResult, undoneOwner } from './object-action.js';
 import type { EffectBounds } from './object-effect.js';
-import { afterError } from './object-errors.js';
-import { deleteCreated, restoreObject } from './object-undo.js';
+import { objectErrorToResult } from './object-errors.js';
+import { deleteCreatedObject, restoreObject } from './object-undo.js';
 import type { UndoContext, UndoEffect } from './object-undo.js';
 
 export interface UndoOptions {
@@ -24,9 +24,9 @@ export interface UndoOptions {
 type Step = () => Promise<UndoEffect>;
 
 /** Undoes the forward run in reverse order, stopping at the first object that cannot be undone. */
-export async function undoAll(attempt: Attempt, options: UndoOptions): Promise<AttemptResult> {
-  const recorded = await recordedState(attempt);
-  if (!recorded.ok) return refused(recorded);
+export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): Promise<AttemptResult> {
+  const recorded = await loadRecordedState(attempt);
+  if (!recorded.ok) return refusalResult(recorded);
   const { task } = attempt;
   const context: UndoContext = {
     attempt,
@@ -39,10 +39,10 @@ export async function undoAll(attempt: Attempt, options: UndoOptions): Promise<A
     finalizerWaitMs: options.bounds.finalizerWaitMs,
     beforeDelete: options.beforeDelete,
   };
-  const created = await createdObjects(recorded.state, context, options);
+  const created = await findCreatedObjects(recorded.state, context, options);
   const steps: Step[] = [
-    ...restores(recorded.state, context, options),
-    ...created.map((one) => () => deleteCreated(one, context)),
+    ...buildRestoreSteps(recorded.state, context, options),
+    ...created.map((one) => () => deleteCreatedObject(one, context)),
   ];
   if (steps.length === 0) {
     return {
@@ -51,19 +51,19 @@ export async function undoAll(attempt: Attempt, options: UndoOptions): Promise<A
       message: 'the action left nothing to undo',
     };
   }
-  return undoInTurn(steps.reverse(), attempt);
+  return runUndoSteps(steps.reverse(), attempt);
 }
 
 /** If the forward run succeeded, its outputs list everything it did. */
-const isCertain = ({ task: { forward } }: Attempt): boolean => forward?.phase === 'Succeeded';
+const forwardSucceeded = ({ task: { forward } }: Attempt): boolean => forward?.phase === 'Succeeded';
 
 /** Loads the state recorded before the effect. The state is undefined if none was recorded and none is needed. */
-export async function recordedState(
+export async function loadRecordedState(
   attempt: Attempt,
 ): Promise<{ ok: true; state: PriorState | undefined } | { ok: false; reason: string; message: string }> {
   const { task, priors } = attempt;
   const ref = task.prior ?? task.forward?.outputs?.priorRef;
-  if (ref === undefined && isCertain(attempt)) return { ok: true, state: undefined };
+  if (ref === undefined && forwardSucceeded(attempt)) return { ok: true, state: undefined };
   // The reference is authenticated: it comes from the run itself, or from the status that the bridge maintains.
   const keyId = task.run.target?.sealKey ?? task.run.seal?.split('.', 1)[0];
   const found = await priors.find(undoneOwner(attempt), ref, { byDigest: true, keyId });
@@ -74,16 +74,16 @@ export async function recordedState(
  * Lists the objects that the forward run created: those it reported and, if its report may be incomplete, those with
  * its mark.
  */
-async function createdObjects(
+async function findCreatedObjects(
   recorded: PriorState | undefined,
   { attempt, forwardKey }: UndoContext,
   options: UndoOptions,
 ): Promise<{ key: ObjectKey; uid: string }[]> {
   const created = (attempt.task.forward?.outputs?.created ?? []).flatMap((reference) => {
-    const key = keyIn(reference);
+    const key = keyFromReference(reference);
     return key === undefined || reference.uid === undefined ? [] : [{ key, uid: reference.uid }];
   });
-  if (isCertain(attempt)) return created;
+  if (forwardSucceeded(attempt)) return created;
   const isKnown = (key: ObjectKey): boolean => created.some((one) => isSameKey(one.key, key));
   // Objects created by a lost attempt have its mark. Any object recorded as absent is a candidate.
   const candidates = (recorded?.documents ?? [])
@@ -95,7 +95,7 @@ async function createdObjects(
     }
   }
   for (const key of candidates.filter((one) => !isKnown(one))) {
-    const found = await lookUp(attempt.kube, key, attempt.signal);
+    const found = await getObjectIfServed(attempt.kube, key, attempt.signal);
     if (found?.metadata.uid !== undefined && isMarkedBy(found, forwardKey)) {
       created.push({ key, uid: found.metadata.uid });
     }
@@ -104,7 +104,7 @@ async function createdObjects(
 }
 
 /** Builds the steps that restore objects to their recorded state. */
-function restores(
+function buildRestoreSteps(
   recorded: PriorState | undefined,
   context: UndoContext,
   { beforeRestore }: UndoOptions,
@@ -120,7 +120,7 @@ function restores(
 }
 
 /** Runs the steps in sequence, stopping at the first failure. */
-async function undoInTurn(steps: readonly Step[], attempt: Attempt): Promise<AttemptResult> {
+async function runUndoSteps(steps: readonly Step[], attempt: Attempt): Promise<AttemptResult> {
   const messages: string[] = [];
   let undone = 0;
   for (const step of steps) {
@@ -129,7 +129,7 @@ async function undoInTurn(steps: readonly Step[], attempt: Attempt): Promise<Att
       attempt.signal.throwIfAborted();
       effect = await step();
     } catch (error) {
-      const stopped = afterError(error, undefined, attempt, undone > 0 ? 'Done' : 'Unknown');
+      const stopped = objectErrorToResult(error, undefined, attempt, undone > 0 ? 'Done' : 'Unknown');
       return 'message' in stopped && stopped.message !== undefined
         ? { ...stopped, message: [stopped.message, ...messages].join('; ') }
         : stopped;
@@ -143,10 +143,10 @@ async function undoInTurn(steps: readonly Step[], attempt: Attempt): Promise<Att
       case 'failed':
       case 'retry': {
         const message = [effect.message, ...messages].join('; ');
-        const happened = undone > 0 ? 'Done' : 'None';
+        const effectSoFar = undone > 0 ? 'Done' : 'None';
         return effect.kind === 'failed'
-          ? { kind: 'failed', reason: effect.reason, message, effect: happened }
-          : { kind: 'retry', reason: effect.reason, message, round: 'Unclear', effect: happened };
+          ? { kind: 'failed', reason: effect.reason, message, effect: effectSoFar }
+          : { kind: 'retry', reason: effect.reason, message, round: 'Unclear', effect: effectSoFar };
       }
     }
   }

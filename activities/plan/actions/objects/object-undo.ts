@@ -13,12 +13,12 @@ import { isMarkedBy, withMarksOf, withoutMarks } from '../../objects/marks.js';
 import { deleteObject, replacedMessage } from '../../objects/object-delete.js';
 import type { Deletion } from '../../objects/object-delete.js';
 import { waitUntilGone } from '../../objects/object-wait.js';
-import { isWithin, lookUp, withoutServerFields } from '../../objects/objects.js';
+import { isDeepSubset, getObjectIfServed, withoutServerFields } from '../../objects/objects.js';
 import type { AfterDocument } from '../../objects/prior.js';
-import { isMergeable, jsonPatchOf, mergePatchOf, planRestore } from './restore.js';
+import { isMergeable, createJsonPatch, createMergePatch, planRestore } from './restore.js';
 import type { RestoreConflict } from './restore.js';
-import { intended, writtenFields } from './written-fields.js';
-import type { Recorded } from './written-fields.js';
+import { intendedResult, writtenFields } from './written-fields.js';
+import type { RecordedObject } from './written-fields.js';
 
 /** The result of undoing one object. `KubeError`s are thrown instead. */
 export type UndoEffect =
@@ -43,7 +43,7 @@ const WRITE_TRIES = 5;
  * Deletes an object that the action created. A different object with the same name is left alone, unless an undo
  * recreated it after a later action of the run deleted the original.
  */
-export async function deleteCreated(
+export async function deleteCreatedObject(
   created: { key: ObjectKey; uid: string },
   context: UndoContext,
 ): Promise<UndoEffect> {
@@ -70,7 +70,7 @@ export async function deleteCreated(
   };
   let result = await remove(created.uid);
   const other = result.kind === 'absent' ? result.replacedBy : undefined;
-  if (other?.metadata.uid !== undefined && isPutBack(other, context)) {
+  if (other?.metadata.uid !== undefined && isRecreatedByUndo(other, context)) {
     result = await remove(other.metadata.uid);
   }
   switch (result.kind) {
@@ -93,7 +93,7 @@ export async function deleteCreated(
 }
 
 /** Whether an object belongs to the action and was recreated by an undo. */
-const isPutBack = (object: KubeObject, { forwardKey }: UndoContext): boolean =>
+const isRecreatedByUndo = (object: KubeObject, { forwardKey }: UndoContext): boolean =>
   isMarkedBy(object, forwardKey) && isMarkWrittenBy(object, FIELD_MANAGER);
 
 /**
@@ -103,17 +103,17 @@ const isPutBack = (object: KubeObject, { forwardKey }: UndoContext): boolean =>
  *   compared with the intended write, and is left unchanged if it lacks the action's mark.
  */
 export async function restoreObject(
-  prior: Recorded,
+  prior: RecordedObject,
   after: AfterDocument | undefined,
   context: UndoContext,
 ): Promise<UndoEffect> {
   const { attempt } = context;
   const { key } = prior;
   for (let tries = 1; ; tries += 1) {
-    const current = await lookUp(attempt.kube, key, attempt.signal);
+    const current = await getObjectIfServed(attempt.kube, key, attempt.signal);
     if (prior.operation === 'Delete' || current === undefined) {
       const mayCreate = prior.operation === 'Delete' || removesFirst(prior);
-      if (current !== undefined) return await bringBack(prior, current, context);
+      if (current !== undefined) return await undoDeleteOfExisting(prior, current, context);
       if (mayCreate) return await recreate(prior, context);
       return {
         kind: 'failed',
@@ -132,7 +132,7 @@ export async function restoreObject(
         return {
           kind: 'failed',
           reason: 'Conflict',
-          message: `${describeKey(key)} has since been changed by another client: ${describe(plan.conflicts, key.kind === 'Secret')}. Nothing was restored; set these fields to the intended values manually, then revert again`,
+          message: `${describeKey(key)} has since been changed by another client: ${describeRestoreConflicts(plan.conflicts, key.kind === 'Secret')}. Nothing was restored; set these fields to the intended values manually, then revert again`,
         };
       case 'patch':
         break;
@@ -157,14 +157,14 @@ export type ObjectRestore =
 
 /** Plans the restore of one object as a patch that applies only to the version that was read. */
 export function planObjectRestore(
-  prior: Recorded,
+  prior: RecordedObject,
   after: AfterDocument | undefined,
   current: KubeObject,
   forwardKey: string,
 ): ObjectRestore {
   const plan = planRestore({
     prior: comparable(prior.object),
-    after: comparable(after?.object ?? intended(prior, current)),
+    after: comparable(after?.object ?? intendedResult(prior, current)),
     current: comparable(current),
     mask: writtenFields(prior),
     exact: after?.exact,
@@ -176,7 +176,7 @@ export function planObjectRestore(
   const now = withoutServerFields(current);
   const { resourceVersion, uid } = current.metadata;
   if (!isMergeable(now, desired)) {
-    const operations = jsonPatchOf(now, desired);
+    const operations = createJsonPatch(now, desired);
     const pins = Object.entries({ resourceVersion, uid }).map(([field, value]) => ({
       op: 'replace' as const,
       path: `/metadata/${field}`,
@@ -184,7 +184,7 @@ export function planObjectRestore(
     }));
     return { kind: 'patch', type: 'json', patch: [...operations, ...pins] };
   }
-  const patch = mergePatchOf(now, desired) as Record<string, unknown>;
+  const patch = createMergePatch(now, desired) as Record<string, unknown>;
   if (Object.keys(patch).length === 0) return { kind: 'nothing' };
   const metadata = isObject(patch.metadata) ? patch.metadata : {};
   return {
@@ -195,11 +195,15 @@ export function planObjectRestore(
 }
 
 /** A Replace that deletes and then creates leaves no object if it is interrupted in between. */
-const removesFirst = (prior: Recorded): boolean =>
+const removesFirst = (prior: RecordedObject): boolean =>
   prior.operation === 'Replace' && prior.key.kind === 'Subscription';
 
 /** Undoes a Delete when an object with that name exists: the original, a restored copy, or another client's object. */
-async function bringBack(prior: Recorded, current: KubeObject, context: UndoContext): Promise<UndoEffect> {
+async function undoDeleteOfExisting(
+  prior: RecordedObject,
+  current: KubeObject,
+  context: UndoContext,
+): Promise<UndoEffect> {
   const { key } = prior;
   const { attempt } = context;
   const uid = prior.object.metadata.uid ?? '';
@@ -222,7 +226,7 @@ async function bringBack(prior: Recorded, current: KubeObject, context: UndoCont
   if (current.metadata.uid === uid) {
     return { kind: 'already', message: `${describeKey(key)} was not deleted` };
   }
-  if (isWithin(comparable(recreatable(prior.object)), comparable(current))) {
+  if (isDeepSubset(comparable(toRecreatableObject(prior.object)), comparable(current))) {
     return { kind: 'already', message: `${describeKey(key)} has already been recreated` };
   }
   return {
@@ -232,11 +236,11 @@ async function bringBack(prior: Recorded, current: KubeObject, context: UndoCont
   };
 }
 
-async function recreate(prior: Recorded, context: UndoContext): Promise<UndoEffect> {
+async function recreate(prior: RecordedObject, context: UndoContext): Promise<UndoEffect> {
   const { attempt } = context;
   attempt.beforeEffect();
   try {
-    await attempt.kube.create(recreatable(prior.object), {
+    await attempt.kube.create(toRecreatableObject(prior.object), {
       fieldManager: FIELD_MANAGER,
       signal: attempt.signal,
     });
@@ -253,7 +257,7 @@ async function recreate(prior: Recorded, context: UndoContext): Promise<UndoEffe
 }
 
 /** Strips an object so that it can be created again. */
-export function recreatable(object: KubeObject): KubeObject {
+export function toRecreatableObject(object: KubeObject): KubeObject {
   const body = withoutServerFields(object);
   if (object.kind !== 'Job' || !isObject(body.spec) || body.spec.manualSelector === true) return body;
   // These are generated for each Job and refer to the old UID.
@@ -273,8 +277,8 @@ const comparable = (object: KubeObject): KubeObject => withoutMarks(withoutServe
 const NAMED_CONFLICTS = 5;
 
 /** Describes conflicts. Secret values never appear in messages. */
-function describe(conflicts: RestoreConflict[], hidden: boolean): string {
-  const show = hidden ? () => 'a hidden value' : shown;
+function describeRestoreConflicts(conflicts: RestoreConflict[], hidden: boolean): string {
+  const show = hidden ? () => 'a hidden value' : formatValue;
   const named = conflicts
     .slice(0, NAMED_CONFLICTS)
     .map(
@@ -287,7 +291,7 @@ function describe(conflicts: RestoreConflict[], hidden: boolean): string {
     : named;
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   if (value === undefined) return 'absent';
   const text = JSON.stringify(value);
   return text.length > 80 ? `${text.slice(0, 80)}…` : text;

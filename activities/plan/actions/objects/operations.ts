@@ -9,7 +9,7 @@ import type { ObjectOperation } from '../../objects/object-task.js';
  * Renders an action's operation. The default is Create, as in bcs-drplan-controller. Names must match exactly,
  * including case.
  */
-export function operationOf(
+export function renderObjectOperation(
   type: ActionType,
   written: string | undefined,
   scope: RenderScope,

@@ -32,7 +32,10 @@ const MARKS: ReadonlySet<string> = new Set([
  * `drover`, which older releases used for applies and which undos use. Also ignores marks, which belong to the last
  * writer.
  */
-export const withOthers = (conflicts: readonly OwnershipConflict[], own: string): OwnershipConflict[] =>
+export const conflictsWithOtherManagers = (
+  conflicts: readonly OwnershipConflict[],
+  own: string,
+): OwnershipConflict[] =>
   conflicts.filter(({ manager, field }) => manager !== FIELD_MANAGER && manager !== own && !MARKS.has(field));
 
 /** Maximum number of fields listed per manager. */
@@ -45,12 +48,12 @@ export function describeConflicts(conflicts: readonly OwnershipConflict[]): stri
     byManager.set(manager, [...(byManager.get(manager) ?? []), field]);
   }
   return [...byManager]
-    .map(([manager, fields]) => `"${manager}" owns ${listed(fields, NAMED_FIELDS)}`)
+    .map(([manager, fields]) => `"${manager}" owns ${formatTruncatedList(fields, NAMED_FIELDS)}`)
     .join('; ');
 }
 
 /** Lists the first names and counts the rest. */
-export function listed(names: readonly string[], most: number): string {
-  const more = names.length > most ? ` and ${names.length - most} more` : '';
-  return `${names.slice(0, most).join(', ')}${more}`;
+export function formatTruncatedList(names: readonly string[], limit: number): string {
+  const more = names.length > limit ? ` and ${names.length - limit} more` : '';
+  return `${names.slice(0, limit).join(', ')}${more}`;
 }

@@ -1,6 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { applyMergePatch, fieldPath, joinMasks, maskOf, mergePatchOf, planRestore } from './restore.js';
+import {
+  applyMergePatch,
+  fieldPath,
+  joinMasks,
+  fieldMaskOf,
+  createMergePatch,
+  planRestore,
+} from './restore.js';
 
 const key = fc.constantFrom('a', 'b', 'c', 'd');
 const scalar = fc.oneof(fc.integer({ min: 0, max: 3 }), fc.constantFrom('x', 'y'), fc.boolean());
@@ -19,7 +26,7 @@ function restored(states: {
   prior: unknown;
   after: unknown;
   current: unknown;
-  mask?: ReturnType<typeof maskOf>;
+  mask?: ReturnType<typeof fieldMaskOf>;
 }): unknown {
   const plan = planRestore(states);
   if (plan.kind === 'conflict') throw new Error(`unexpected conflict: ${JSON.stringify(plan.conflicts)}`);
@@ -109,16 +116,16 @@ describe('planRestore', () => {
       after: { spec: { replicas: 3, image: 'b' } },
       current: { spec: { replicas: 3, image: 'b' } },
     };
-    const result = restored({ ...states, mask: maskOf({ spec: { replicas: 3 } }) });
+    const result = restored({ ...states, mask: fieldMaskOf({ spec: { replicas: 3 } }) });
     expect(result).toEqual({ spec: { replicas: 1, image: 'b' } });
   });
 });
 
-describe('mergePatchOf', () => {
+describe('createMergePatch', () => {
   it('turns one object into the other', () => {
     fc.assert(
       fc.property(object, object, (from, to) => {
-        expect(applyMergePatch(from, mergePatchOf(from, to))).toEqual(to);
+        expect(applyMergePatch(from, createMergePatch(from, to))).toEqual(to);
       }),
     );
   });
@@ -126,7 +133,7 @@ describe('mergePatchOf', () => {
 
 describe('masks and paths', () => {
   it('joins masks', () => {
-    expect(joinMasks(maskOf({ a: { b: 1 } }), maskOf({ a: { c: 1 }, d: [] }))).toEqual({
+    expect(joinMasks(fieldMaskOf({ a: { b: 1 } }), fieldMaskOf({ a: { c: 1 }, d: [] }))).toEqual({
       a: { b: true, c: true },
       d: true,
     });

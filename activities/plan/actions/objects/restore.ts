@@ -9,7 +9,7 @@ import { isObject } from '../../../../api/core/json.js';
 type Value = unknown;
 
 /** The fields that an action wrote: `true` for a whole subtree, or a mask per map key. */
-export type Mask = true | { [key: string]: Mask };
+export type FieldMask = true | { [key: string]: FieldMask };
 
 /** A field that another client has changed since the action. */
 export interface RestoreConflict {
@@ -29,12 +29,12 @@ export type RestorePlan =
   | { kind: 'conflict'; conflicts: RestoreConflict[] };
 
 /** An object's state before the action, after the action, and now. */
-export interface States {
+export interface RestoreStates {
   prior: Value;
   after: Value;
   current: Value;
   /** The fields that the action wrote. Absent means all fields. */
-  mask?: Mask | undefined;
+  mask?: FieldMask | undefined;
   /**
    * Whether only the action wrote between `prior` and `after`. If so, differences outside the mask are side effects of
    * the action's write, and are restored too if they are unchanged since. Otherwise they were made by others and are
@@ -44,7 +44,7 @@ export interface States {
 }
 
 /** Plans the restore of one object. */
-export function planRestore(states: States): RestorePlan {
+export function planRestore(states: RestoreStates): RestorePlan {
   const conflicts: RestoreConflict[] = [];
   const { prior, after, current, mask = true, exact = false } = states;
   const desired = restore({ prior, after, current, mask }, [], { conflicts, exact });
@@ -54,15 +54,15 @@ export function planRestore(states: States): RestorePlan {
 }
 
 /** The mask of the fields that a body specifies. Maps are traversed, and any other value is one field. */
-export function maskOf(body: Value): Mask {
+export function fieldMaskOf(body: Value): FieldMask {
   if (!isObject(body) || Object.keys(body).length === 0) return true;
-  return Object.fromEntries(Object.entries(body).map(([key, value]) => [key, maskOf(value)]));
+  return Object.fromEntries(Object.entries(body).map(([key, value]) => [key, fieldMaskOf(value)]));
 }
 
 /** The union of two masks. */
-export function joinMasks(a: Mask, b: Mask): Mask {
+export function joinMasks(a: FieldMask, b: FieldMask): FieldMask {
   if (a === true || b === true) return true;
-  const joined: { [key: string]: Mask } = { ...a };
+  const joined: { [key: string]: FieldMask } = { ...a };
   for (const [key, mask] of Object.entries(b)) {
     const known = Object.hasOwn(joined, key) ? joined[key] : undefined;
     joined[key] = known === undefined ? mask : joinMasks(known, mask);
@@ -82,13 +82,13 @@ export function applyMergePatch(target: Value, patch: Value): Value {
 }
 
 /** The JSON merge patch that turns one value into another. */
-export function mergePatchOf(from: Value, to: Value): unknown {
+export function createMergePatch(from: Value, to: Value): unknown {
   if (!isObject(from) || !isObject(to)) return to;
   const patch: Record<string, unknown> = {};
   for (const key of keysOf(from, to)) {
     const [a, b] = [at(from, key), at(to, key)];
     if (isDeepStrictEqual(a, b)) continue;
-    patch[key] = b === undefined ? null : mergePatchOf(a, b);
+    patch[key] = b === undefined ? null : createMergePatch(a, b);
   }
   return patch;
 }
@@ -102,7 +102,7 @@ export type JsonPatchOperation =
  * Creates the JSON patch that turns one map into another. Needed for null values, which a merge patch treats as
  * removals.
  */
-export function jsonPatchOf(
+export function createJsonPatch(
   from: Record<string, unknown>,
   to: Record<string, unknown>,
   path = '',
@@ -112,7 +112,7 @@ export function jsonPatchOf(
     const where = `${path}/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
     if (isDeepStrictEqual(a, b)) return [];
     if (b === undefined) return [{ op: 'remove', path: where }];
-    if (isObject(a) && isObject(b)) return jsonPatchOf(a, b, where);
+    if (isObject(a) && isObject(b)) return createJsonPatch(a, b, where);
     return [{ op: a === undefined ? 'add' : 'replace', path: where, value: b }];
   });
 }
@@ -120,16 +120,16 @@ export function jsonPatchOf(
 /** Whether a merge patch can turn `from` into `to`. It cannot if `to` has a null that `from` lacks. */
 export function isMergeable(from: Value, to: Value): boolean {
   if (isDeepStrictEqual(from, to)) return true;
-  if (!isObject(to)) return !holdsNull(to);
+  if (!isObject(to)) return !containsNull(to);
   // A patch over a non-map value replaces it, but drops its own nulls.
-  if (!isObject(from)) return !holdsNull(to);
+  if (!isObject(from)) return !containsNull(to);
   return Object.entries(to).every(([key, value]) => isMergeable(at(from, key), value));
 }
 
-function holdsNull(value: Value): boolean {
+function containsNull(value: Value): boolean {
   if (value === null) return true;
-  if (Array.isArray(value)) return (value as unknown[]).some(holdsNull);
-  return isObject(value) && Object.values(value).some(holdsNull);
+  if (Array.isArray(value)) return (value as unknown[]).some(containsNull);
+  return isObject(value) && Object.values(value).some(containsNull);
 }
 
 /** Formats a field path for display. */
@@ -140,17 +140,17 @@ export function fieldPath(path: readonly string[]): string {
   }, '');
 }
 
-interface Place {
+interface FieldState {
   prior: Value;
   after: Value;
   current: Value;
   /** Undefined if the action did not write this field. */
-  mask: Mask | undefined;
+  mask: FieldMask | undefined;
 }
 
 /** Computes the value to restore at one path. */
 function restore(
-  { prior, after, current, mask }: Place,
+  { prior, after, current, mask }: FieldState,
   path: readonly string[],
   context: { conflicts: RestoreConflict[]; exact: boolean },
 ): Value {
@@ -172,8 +172,13 @@ function restore(
   const result: Record<string, unknown> = {};
   for (const key of new Set([...keysOf(prior, after), ...keysOf(current, undefined)])) {
     const inner = typeof mask === 'object' ? (Object.hasOwn(mask, key) ? mask[key] : undefined) : mask;
-    const place = { prior: at(prior, key), after: at(after, key), current: at(current, key), mask: inner };
-    const value = restore(place, [...path, key], context);
+    const fieldState = {
+      prior: at(prior, key),
+      after: at(after, key),
+      current: at(current, key),
+      mask: inner,
+    };
+    const value = restore(fieldState, [...path, key], context);
     if (value !== undefined) result[key] = value;
   }
   if (Object.keys(result).length > 0) return result;

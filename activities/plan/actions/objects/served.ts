@@ -4,11 +4,11 @@ import { isObject } from '../../../../api/core/json.js';
 import { keyOf } from '../../../../kube/client.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { isDefinition, isKindNotFound } from './documents.js';
+import { isCrdObject, isKindNotFound } from './documents.js';
 import type { Attempt } from '../../attempt/handler.js';
 import type { ObjectEffect } from './object-effect.js';
 import type { ObjectTask } from '../../objects/object-task.js';
-import { lookUp } from '../../objects/objects.js';
+import { getObjectIfServed } from '../../objects/objects.js';
 
 /** Maximum wait. One API server takes less than a second, and multiple replicas take a few seconds. */
 const SERVED_MS = 30_000;
@@ -21,19 +21,19 @@ const POLL_MS = 100;
  *
  * @returns the task's result if the wait times out or the kind cannot be served; otherwise undefined
  */
-export async function awaitServed(
+export async function waitForCrdServed(
   task: ObjectTask,
   effect: ObjectEffect,
   attempt: Attempt,
 ): Promise<ObjectEffect | undefined> {
-  if (effect.kind !== 'done' || effect.stored === null || !isDefinition(task.object)) return undefined;
+  if (effect.kind !== 'done' || effect.stored === null || !isCrdObject(task.object)) return undefined;
   const key = keyOf(task.object);
   const started = Date.now();
   const until = Math.min(started + SERVED_MS, attempt.deadline - MARGIN_MS);
   for (let left = servedKinds(effect.stored); ;) {
-    left = await notServed(left, attempt);
+    left = await filterUnserved(left, attempt);
     if (left.length === 0) return undefined;
-    const refusal = refusalIn(await lookUp(attempt.kube, key, attempt.signal));
+    const refusal = findNamesRejection(await getObjectIfServed(attempt.kube, key, attempt.signal));
     if (refusal !== undefined) {
       return {
         kind: 'failed',
@@ -76,11 +76,11 @@ function servedKinds({ spec }: KubeObject): Kind[] {
   );
 }
 
-async function notServed(kinds: Kind[], { kube }: Attempt): Promise<Kind[]> {
+async function filterUnserved(kinds: Kind[], { kube }: Attempt): Promise<Kind[]> {
   const left: Kind[] = [];
   for (const one of kinds) {
     try {
-      const served = await kube.resolve(one.apiVersion, one.kind, { anew: true });
+      const served = await kube.resolve(one.apiVersion, one.kind, { refresh: true });
       // A different CRD may serve a kind with the same name.
       if (served.plural !== one.plural) left.push(one);
     } catch (error) {
@@ -92,8 +92,8 @@ async function notServed(kinds: Kind[], { kube }: Attempt): Promise<Kind[]> {
 }
 
 /** Returns the message of a CRD's NamesAccepted condition if it is False. */
-function refusalIn(definition: KubeObject | undefined): string | undefined {
-  const status = isObject(definition?.status) ? definition.status : {};
+function findNamesRejection(crd: KubeObject | undefined): string | undefined {
+  const status = isObject(crd?.status) ? crd.status : {};
   const conditions = Array.isArray(status.conditions) ? (status.conditions as unknown[]) : [];
   const refused = conditions
     .filter(isObject)

@@ -4,19 +4,19 @@ import type { KubeObject } from '../../../../kube/object.js';
 import { recordedFields } from './managed-fields.js';
 import { patchBody } from './object-body.js';
 import type { PriorDocument } from '../../objects/prior.js';
-import { applyMergePatch, joinMasks, maskOf } from './restore.js';
-import type { Mask } from './restore.js';
+import { applyMergePatch, joinMasks, fieldMaskOf } from './restore.js';
+import type { FieldMask } from './restore.js';
 
 /** The record of an object that existed before the action. */
-export type Recorded = PriorDocument & { object: KubeObject };
+export type RecordedObject = PriorDocument & { object: KubeObject };
 
 /** The fields that an operation specifies or may have removed. Undefined means all fields. */
-export function writtenFields(prior: Recorded): Mask | undefined {
+export function writtenFields(prior: RecordedObject): FieldMask | undefined {
   switch (prior.operation) {
     case 'Patch':
-      return maskOfPatch(bodyOf(prior));
+      return maskOfPatch(intendedBody(prior));
     case 'Apply': {
-      const written = maskOf(bodyOf(prior));
+      const written = fieldMaskOf(intendedBody(prior));
       const before = recordedFields(prior.object);
       return before === undefined ? written : joinMasks(written, before);
     }
@@ -29,27 +29,27 @@ export function writtenFields(prior: Recorded): Mask | undefined {
  * The state that the action should have produced, for when its result was never observed. Values that depend on more
  * than the request body are taken from the current object, which is safe because it has the action's mark.
  */
-export function intended(prior: Recorded, current: KubeObject): KubeObject {
+export function intendedResult(prior: RecordedObject, current: KubeObject): KubeObject {
   switch (prior.operation) {
     case 'Replace':
       return asStored(prior.intent);
     case 'Patch':
       return (
         prior.patchType === 'strategic'
-          ? written(prior.object, bodyOf(prior), current)
-          : applyMergePatch(prior.object, bodyOf(prior))
+          ? overlayBody(prior.object, intendedBody(prior), current)
+          : applyMergePatch(prior.object, intendedBody(prior))
       ) as KubeObject;
     default: {
-      const applied = written(prior.object, bodyOf(prior), current);
+      const applied = overlayBody(prior.object, intendedBody(prior), current);
       const removed = recordedFields(prior.object);
       return (
-        removed === undefined ? applied : taken(applied, removed, bodyOf(prior), current)
+        removed === undefined ? applied : withRemovedFields(applied, removed, intendedBody(prior), current)
       ) as KubeObject;
     }
   }
 }
 
-const bodyOf = (prior: Recorded): Record<string, unknown> => patchBody(asStored(prior.intent));
+const intendedBody = (prior: RecordedObject): Record<string, unknown> => patchBody(asStored(prior.intent));
 
 /** The server stores a Secret's `stringData` in `data`. */
 function asStored(object: KubeObject): KubeObject {
@@ -66,14 +66,14 @@ function asStored(object: KubeObject): KubeObject {
 }
 
 /** Strategic merge patch directives that refer to a sibling list, such as `$setElementOrder/containers`. */
-const OF_A_LIST = /^\$(?:setElementOrder|deleteFromPrimitiveList)\/(.*)$/s;
+const LIST_DIRECTIVE = /^\$(?:setElementOrder|deleteFromPrimitiveList)\/(.*)$/s;
 
-/** Like {@link maskOf}, but also handles strategic merge patch directives. */
-function maskOfPatch(body: unknown): Mask {
+/** Like {@link fieldMaskOf}, but also handles strategic merge patch directives. */
+function maskOfPatch(body: unknown): FieldMask {
   if (!isObject(body) || Object.keys(body).length === 0) return true;
-  const mask: { [key: string]: Mask } = {};
+  const mask: { [key: string]: FieldMask } = {};
   for (const [key, value] of Object.entries(body)) {
-    const list = OF_A_LIST.exec(key)?.[1];
+    const list = LIST_DIRECTIVE.exec(key)?.[1];
     if (list !== undefined) mask[list] = true;
     // Any other directive applies to the whole map.
     else if (key.startsWith('$')) return true;
@@ -83,16 +83,16 @@ function maskOfPatch(body: unknown): Mask {
 }
 
 /** Applies a body's fields to a map. */
-function written(target: unknown, body: unknown, current: unknown): unknown {
+function overlayBody(target: unknown, body: unknown, current: unknown): unknown {
   if (Array.isArray(body)) return current;
   if (!isObject(body)) return body;
-  if (Object.keys(body).some((key) => key.startsWith('$') && !OF_A_LIST.test(key))) return current;
+  if (Object.keys(body).some((key) => key.startsWith('$') && !LIST_DIRECTIVE.test(key))) return current;
   const result: Record<string, unknown> = isObject(target) ? { ...target } : {};
   const now = isObject(current) ? current : {};
   for (const [key, value] of Object.entries(body)) {
-    const list = OF_A_LIST.exec(key)?.[1];
+    const list = LIST_DIRECTIVE.exec(key)?.[1];
     const name = list ?? key;
-    const next = list === undefined ? written(result[name], value, now[name]) : now[name];
+    const next = list === undefined ? overlayBody(result[name], value, now[name]) : now[name];
     if (next === undefined || next === null) delete result[name];
     else result[name] = next;
   }
@@ -100,12 +100,12 @@ function written(target: unknown, body: unknown, current: unknown): unknown {
 }
 
 /** Sets the fields that were owned but are no longer specified to their current values. */
-function taken(target: unknown, owned: Mask, body: unknown, current: unknown): unknown {
+function withRemovedFields(target: unknown, owned: FieldMask, body: unknown, current: unknown): unknown {
   if (owned === true) return body === undefined ? current : target;
   const result: Record<string, unknown> = isObject(target) ? { ...target } : {};
   const [named, now] = [isObject(body) ? body : {}, isObject(current) ? current : {}];
   for (const [key, inner] of Object.entries(owned)) {
-    const value = taken(result[key], inner, named[key], now[key]);
+    const value = withRemovedFields(result[key], inner, named[key], now[key]);
     if (value === undefined) delete result[key];
     else result[key] = value;
   }

@@ -1,6 +1,6 @@
 import { formatDuration } from '../../../../api/core/duration.js';
-import { findByPath, readJsonPath, textOf } from '../../../../api/core/json-path.js';
-import { judgeObject } from '../../../../api/core/object-condition.js';
+import { findByPath, readJsonPath, toComparableText } from '../../../../api/core/json-path.js';
+import { evaluateObjectCondition } from '../../../../api/core/object-condition.js';
 import type { ConditionResult } from '../../../../api/core/object-condition.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../../api/plan/template/render.js';
@@ -13,7 +13,7 @@ import { cutText, printable } from '../../../../api/core/text.js';
 
 /** Maximum number of characters of a value quoted in a message. */
 const QUOTED_CHARACTERS = 120;
-const LAST_WORDS_MS = 200;
+const DEADLINE_MARGIN_MS = 200;
 
 /** Handles waits for objects. A wait for a duration is a workflow timer and never reaches this handler. */
 export function createWaitHandler(watches: WatchPool): Handler {
@@ -32,12 +32,12 @@ export function createWaitHandler(watches: WatchPool): Handler {
 }
 
 /** Evaluates an object, which is null while it does not exist. */
-type Judge = (object: KubeObject | null) => ConditionResult;
+type Evaluator = (object: KubeObject | null) => ConditionResult;
 
 async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult> {
   const { action, kube, signal, task } = attempt;
   const { wait } = action;
-  const wanted = wait === undefined ? undefined : readWanted(wait, attempt);
+  const wanted = wait === undefined ? undefined : renderWaitTarget(wait, attempt);
   if (wait === undefined || wanted === undefined) {
     return {
       kind: 'failed',
@@ -46,24 +46,24 @@ async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult>
       effect: 'None',
     };
   }
-  const { key, judge, shown } = wanted;
+  const { key, evaluate, shown } = wanted;
   const { failWhen } = wait;
   // If the cluster does not respond to the first read, the error is reported and retried. Later outages are simply
   // waited out.
-  let last = judge((await kube.get(key, { signal })) ?? null);
+  let last = evaluate((await kube.get(key, { signal })) ?? null);
   let present = false;
-  const look = (found: KubeObject | undefined): 'met' | 'failed' | undefined => {
+  const check = (found: KubeObject | undefined): 'met' | 'failed' | undefined => {
     present = found !== undefined;
-    last = judge(found ?? null);
+    last = evaluate(found ?? null);
     if (last.holds) return 'met';
-    if (failWhen !== undefined && judgeObject(failWhen, found ?? null).holds) return 'failed';
+    if (failWhen !== undefined && evaluateObjectCondition(failWhen, found ?? null).holds) return 'failed';
     return undefined;
   };
   // Stops just before the deadline, so that it can report the last observed state.
-  const timeoutMs = attempt.deadline - Date.now() - LAST_WORDS_MS;
+  const timeoutMs = attempt.deadline - Date.now() - DEADLINE_MARGIN_MS;
   const owner = { kube, id: `${attempt.identity} ${kube.server}` };
   try {
-    switch (await watches.until(owner, key, look, { signal, timeoutMs })) {
+    switch (await watches.until(owner, key, check, { signal, timeoutMs })) {
       case 'met':
         return { kind: 'succeeded', message: `${describeKey(key)}: ${shown}` };
       case 'failed':
@@ -82,23 +82,23 @@ async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult>
   return {
     kind: 'failed',
     reason: 'Timeout',
-    message: `${describeKey(key)} did not meet the condition within ${formatDuration(task.timeoutMs)}: ${shown}${seen(present, last)}`,
+    message: `${describeKey(key)} did not meet the condition within ${formatDuration(task.timeoutMs)}: ${shown}${describeLastState(present, last)}`,
     effect: 'None',
   };
 }
 
 /** Returns a suffix such as ` (it does not exist; …)`, or an empty string. */
-function seen(present: boolean, { why }: ConditionResult): string {
+function describeLastState(present: boolean, { why }: ConditionResult): string {
   const parts = [present ? undefined : 'it does not exist', why].filter((part) => part !== undefined);
   return parts.length === 0 ? '' : ` (${parts.join('; ')})`;
 }
 
-function readWanted(
+function renderWaitTarget(
   wait: WaitAction,
   { scope, task }: Attempt,
-): { key: ObjectKey; judge: Judge; shown: string } | undefined {
-  const judge = readJudge(wait, scope);
-  if (wait.for === undefined || judge === undefined) return undefined;
+): { key: ObjectKey; evaluate: Evaluator; shown: string } | undefined {
+  const evaluate = createEvaluator(wait, scope);
+  if (wait.for === undefined || evaluate === undefined) return undefined;
   const namespace = renderString(wait.for.namespace ?? '', scope) || task.run.namespace;
   const key = {
     apiVersion: renderString(wait.for.apiVersion, scope),
@@ -106,16 +106,19 @@ function readWanted(
     namespace,
     name: renderString(wait.for.name, scope),
   };
-  return { key, ...judge };
+  return { key, ...evaluate };
 }
 
 const shorten = (text: string): string => cutText(printable(text), QUOTED_CHARACTERS, '…');
 
-function readJudge(wait: WaitAction, scope: RenderScope): { judge: Judge; shown: string } | undefined {
+function createEvaluator(
+  wait: WaitAction,
+  scope: RenderScope,
+): { evaluate: Evaluator; shown: string } | undefined {
   const { condition, jsonPath } = wait;
   if (condition !== undefined) {
     return {
-      judge: (object) => judgeObject(condition, object),
+      evaluate: (object) => evaluateObjectCondition(condition, object),
       shown: shorten(condition),
     };
   }
@@ -124,8 +127,8 @@ function readJudge(wait: WaitAction, scope: RenderScope): { judge: Judge; shown:
   if (!path.ok) return undefined;
   const value = wait.value === undefined ? undefined : renderString(wait.value, scope);
   return {
-    judge(object) {
-      const found = findByPath(path.steps, object).map(textOf);
+    evaluate(object) {
+      const found = findByPath(path.steps, object).map(toComparableText);
       if (value === undefined ? found.length > 0 : found.includes(value)) return { holds: true };
       const [first] = found;
       if (first === undefined) return { holds: false, why: 'there is no such field' };

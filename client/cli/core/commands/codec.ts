@@ -1,24 +1,24 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import { addExamples, collect, type Perform } from './shared.js';
+import { addExamples, collectRepeatedOption, type CommandRunner } from './shared.js';
 import type { CodecOptions } from '../work/codec.js';
 
 const DEFAULT_PORT = 8234;
 
-export function addCodec(program: Command, perform: Perform): void {
+export function addCodec(program: Command, perform: CommandRunner): void {
   const command = program
     .command('codec')
     .summary('show encrypted and large payloads in the Temporal Web UI on this machine')
     .description(
       'Run a codec server on 127.0.0.1 until interrupted. The Temporal Web UI and the temporal CLI on this machine use it to display encrypted payloads and large, compressed payloads. It reads the keys with your permissions, so users without access to the keys cannot see encrypted data.',
     )
-    .option('--port <number>', 'port to listen on', portOf, DEFAULT_PORT)
+    .option('--port <number>', 'port to listen on', parsePort, DEFAULT_PORT)
     .option(
       '--origin <url>',
       'allowed origin of the Web UI; can be repeated (default: the Web UI of the local environment)',
-      collect,
+      collectRepeatedOption,
     )
     .action((options: CodecOptions, self: Command) =>
-      perform(self, async (context) => (await import('../work/codec.js')).codec(context, options)),
+      perform(self, async (context) => (await import('../work/codec.js')).runCodecCommand(context, options)),
     );
   addExamples(command, [
     [
@@ -29,7 +29,7 @@ export function addCodec(program: Command, perform: Perform): void {
   ]);
 }
 
-function portOf(text: string): number {
+function parsePort(text: string): number {
   const port = Number(text);
   if (Number.isInteger(port) && port >= 0 && port <= 65_535) return port;
   throw new InvalidArgumentError('expected a port number from 0 to 65535.');

@@ -1,9 +1,9 @@
 import { Argument, type Command } from 'commander';
 import type { NamedKinds, Shell } from '../work/completion.js';
-import { addExamples, type Perform } from './shared.js';
+import { addExamples, type CommandRunner } from './shared.js';
 
 /** Registers `drover completion SHELL` and the hidden command that the completion scripts call. */
-export function addCompletion(program: Command, perform: Perform, kinds: NamedKinds): void {
+export function addCompletion(program: Command, perform: CommandRunner, kinds: NamedKinds): void {
   const script = program
     .command('completion')
     .summary('print a shell completion script')
@@ -14,7 +14,9 @@ export function addCompletion(program: Command, perform: Perform, kinds: NamedKi
       new Argument('<shell>', 'shell to generate the script for').choices(['bash', 'zsh'] satisfies Shell[]),
     )
     .action((shell: Shell, _: unknown, self: Command) =>
-      perform(self, async (context) => (await import('../work/completion.js')).printScript(context, shell)),
+      perform(self, async (context) =>
+        (await import('../work/completion.js')).printCompletionScript(context, shell),
+      ),
     );
   addExamples(script, [
     ['completion bash', 'Enable completion by adding this to ~/.bashrc: source <(drover completion bash)'],
@@ -24,7 +26,7 @@ export function addCompletion(program: Command, perform: Perform, kinds: NamedKi
     .argument('[words...]', 'the words typed so far; the last one is completed')
     .action((words: string[], _: unknown, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/completion.js')).complete(context, { program, words, kinds }),
+        (await import('../work/completion.js')).printCompletions(context, { program, words, kinds }),
       ),
     );
   addExamples(complete, [['__complete -- tf ap', 'List completions, as the completion script does']]);

@@ -1,5 +1,5 @@
 import { Argument, type Command } from 'commander';
-import { addExamples, type Perform } from './shared.js';
+import { addExamples, type CommandRunner } from './shared.js';
 import type { DemoSystem } from '../demo-request.js';
 import type { DemoFlags } from '../work/demo.js';
 
@@ -11,7 +11,7 @@ const SYSTEMS: Record<DemoSystem, string> = {
   oceanbase: 'an operator for a simulated database is killed in the middle of six changes',
 };
 
-export function addDemo(program: Command, perform: Perform): void {
+export function addDemo(program: Command, perform: CommandRunner): void {
   const systems = Object.entries(SYSTEMS).map(([name, story]) => `  ${name.padEnd(10)} ${story}`);
   const command = program
     .command('demo')

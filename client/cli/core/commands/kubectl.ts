@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import { addExamples, type Perform } from './shared.js';
+import { addExamples, type CommandRunner } from './shared.js';
 
-export function addKubectl(program: Command, perform: Perform): void {
+export function addKubectl(program: Command, perform: CommandRunner): void {
   const command = program
     .command('kubectl')
     .summary('run kubectl against the selected cluster')
@@ -10,7 +10,7 @@ export function addKubectl(program: Command, perform: Perform): void {
     )
     .argument('[args...]', 'arguments to pass to kubectl')
     .action((args: string[], _options: unknown, self: Command) =>
-      perform(self, async (context) => (await import('../work/kubectl.js')).passOn(context, args)),
+      perform(self, async (context) => (await import('../work/kubectl.js')).runKubectlCommand(context, args)),
     );
   addExamples(command, [
     ['kubectl get drpx -w', 'Watch executions with kubectl'],

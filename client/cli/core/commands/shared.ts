@@ -3,7 +3,10 @@ import type { CommandContext } from '../context.js';
 import { OUTPUT_FORMATS } from '../output-format.js';
 
 /** Runs a command's implementation with its context and records the returned exit code. */
-export type Perform = (command: Command, work: (context: CommandContext) => Promise<number>) => Promise<void>;
+export type CommandRunner = (
+  command: Command,
+  work: (context: CommandContext) => Promise<number>,
+) => Promise<void>;
 
 export const outputOption = (): Option =>
   new Option('-o, --output <format>', 'machine-readable output format').choices(OUTPUT_FORMATS);
@@ -24,7 +27,7 @@ function rootOf(command: Command): Command {
 }
 
 /** Option parser for a repeatable flag. */
-export const collect = (value: string, previous: string[] | undefined): string[] => [
+export const collectRepeatedOption = (value: string, previous: string[] | undefined): string[] => [
   ...(previous ?? []),
   value,
 ];

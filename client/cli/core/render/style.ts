@@ -42,7 +42,8 @@ export function createStyle(options: { color: boolean; unicode: boolean }): Styl
     dim: colors.dim,
     plain: (text) => text,
   };
-  const lookOf = (phase: string): { tone: Tone; sign: string; ascii: string } => PHASES[phase] ?? UNKNOWN;
+  const appearanceOf = (phase: string): { tone: Tone; sign: string; ascii: string } =>
+    PHASES[phase] ?? UNKNOWN;
   return {
     unicode: options.unicode,
     bold: colors.bold,
@@ -51,10 +52,10 @@ export function createStyle(options: { color: boolean; unicode: boolean }): Styl
     bad: colors.red,
     warn: colors.yellow,
     active: colors.cyan,
-    phase: (phase, text = phase) => tones[lookOf(phase).tone](text),
+    phase: (phase, text = phase) => tones[appearanceOf(phase).tone](text),
     sign: (phase) => {
-      const look = lookOf(phase);
-      return tones[look.tone](options.unicode ? look.sign : look.ascii);
+      const appearance = appearanceOf(phase);
+      return tones[appearance.tone](options.unicode ? appearance.sign : appearance.ascii);
     },
   };
 }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { table } from './table.js';
+import { renderTextTable } from './table.js';
 
 it('renders more rows than the argument limit of a function call', () => {
   const rows = Array.from({ length: 200_000 }, (_, index) => [String(index), 'x']);
-  expect(table(['N', 'M'], rows).slice(0, 2)).toEqual(['N       M', '0       x']);
+  expect(renderTextTable(['N', 'M'], rows).slice(0, 2)).toEqual(['N       M', '0       x']);
 });

@@ -1,7 +1,7 @@
 import { padTo, visibleWidth } from './text.js';
 
 /** Renders a table without borders, with two spaces between columns, so that it is easy to read and to parse. */
-export function table(header: readonly string[], rows: readonly (readonly string[])[]): string[] {
+export function renderTextTable(header: readonly string[], rows: readonly (readonly string[])[]): string[] {
   const widths = columnWidths(header, rows);
   return [header, ...rows].map((row) =>
     row

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { table } from './table.js';
-import { cut, visibleWidth, wrap, clip, oneLine, padTo } from './text.js';
+import { renderTextTable } from './table.js';
+import { truncateToWidth, visibleWidth, wrapText, clipLine, oneLine, padTo } from './text.js';
 
 const RED = '\u001b[31m';
 const PLAIN = '\u001b[39m';
@@ -17,21 +17,21 @@ describe('widths', () => {
     const text = `${RED}abc${PLAIN}`;
     expect(visibleWidth(text)).toBe(3);
     expect(padTo(text, 5)).toBe(`${text}  `);
-    expect(clip(text, 3)).toBe(text);
-    expect(clip(text, 2)).toBe('a…');
+    expect(clipLine(text, 3)).toBe(text);
+    expect(clipLine(text, 2)).toBe('a…');
   });
 
   it('are enforced by truncation', () => {
-    expect(cut('abcdef', 6)).toBe('abcdef');
-    expect(cut('abcdef', 4)).toBe('abc…');
-    expect(cut('abcdef', 4, false)).toBe('a...');
-    expect(cut('abcdef', 0)).toBe('');
+    expect(truncateToWidth('abcdef', 6)).toBe('abcdef');
+    expect(truncateToWidth('abcdef', 4)).toBe('abc…');
+    expect(truncateToWidth('abcdef', 4, false)).toBe('a...');
+    expect(truncateToWidth('abcdef', 0)).toBe('');
   });
 
   it('are enforced by wrapping at spaces, and inside words that are too long', () => {
-    expect(wrap('one two three', 10)).toEqual(['one two', 'three']);
-    expect(wrap('x'.repeat(25), 10)).toEqual(['x'.repeat(10), 'x'.repeat(10), 'x'.repeat(5)]);
-    expect(wrap('', 10)).toEqual([]);
+    expect(wrapText('one two three', 10)).toEqual(['one two', 'three']);
+    expect(wrapText('x'.repeat(25), 10)).toEqual(['x'.repeat(10), 'x'.repeat(10), 'x'.repeat(5)]);
+    expect(wrapText('', 10)).toEqual([]);
   });
 });
 
@@ -49,14 +49,14 @@ describe('wide characters', () => {
   ])('%s takes %i columns', (text, columns) => expect(visibleWidth(text)).toBe(columns));
 
   it('are truncated and wrapped by columns, and never split', () => {
-    expect(cut('数据库切换', 7)).toBe('数据库…');
-    expect(cut('数据库', 6)).toBe('数据库');
-    expect(cut('ab🚀cd', 4)).toBe('ab…');
-    expect(wrap('数据库切换成功并且完成', 10)).toEqual(['数据库切换', '成功并且完', '成']);
+    expect(truncateToWidth('数据库切换', 7)).toBe('数据库…');
+    expect(truncateToWidth('数据库', 6)).toBe('数据库');
+    expect(truncateToWidth('ab🚀cd', 4)).toBe('ab…');
+    expect(wrapText('数据库切换成功并且完成', 10)).toEqual(['数据库切换', '成功并且完', '成']);
   });
 
   it('keep table columns aligned', () => {
-    const lines = table(
+    const lines = renderTextTable(
       ['NAME', 'MESSAGE'],
       [
         ['数据库', 'one'],

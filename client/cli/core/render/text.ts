@@ -20,7 +20,7 @@ export function oneLine(text: string): string {
  */
 export const visibleWidth = (text: string): number => stringWidth(text);
 
-export const plain = (text: string): string => stripVTControlCharacters(text);
+export const stripColorCodes = (text: string): string => stripVTControlCharacters(text);
 
 /** Pads text, which may contain color codes, to a display width. */
 export function padTo(text: string, columns: number): string {
@@ -28,28 +28,28 @@ export function padTo(text: string, columns: number): string {
 }
 
 /** Truncates text without color codes to a display width and appends an ellipsis. */
-export function cut(text: string, columns: number, unicode = true): string {
+export function truncateToWidth(text: string, columns: number, unicode = true): string {
   if (visibleWidth(text) <= columns) return text;
   const mark = unicode ? '…' : '...';
-  let room = Math.max(0, columns - mark.length);
+  let remaining = Math.max(0, columns - mark.length);
   let head = '';
   // Never split a grapheme cluster, such as a flag or an accented letter.
   for (const { segment } of new Intl.Segmenter().segment(text)) {
-    room -= visibleWidth(segment);
-    if (room < 0) break;
+    remaining -= visibleWidth(segment);
+    if (remaining < 0) break;
     head += segment;
   }
   return head + mark.slice(0, Math.max(0, columns));
 }
 
 /** Limits a line, which may contain color codes, to a display width. A truncated line loses its colors. */
-export function clip(line: string, columns: number, unicode = true): string {
-  return visibleWidth(line) <= columns ? line : cut(plain(line), columns, unicode);
+export function clipLine(line: string, columns: number, unicode = true): string {
+  return visibleWidth(line) <= columns ? line : truncateToWidth(stripColorCodes(line), columns, unicode);
 }
 
 /** Minimum width for wrapping. */
 const MIN_COLUMNS = 10;
 
 /** Wraps text at spaces into lines of at most `columns`. Longer words are split. */
-export const wrap = (text: string, columns: number): string[] =>
+export const wrapText = (text: string, columns: number): string[] =>
   text === '' ? [] : wrapAnsi(text, Math.max(MIN_COLUMNS, columns), { hard: true }).split('\n');

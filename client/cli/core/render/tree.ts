@@ -1,5 +1,5 @@
 import type { Style } from './style.js';
-import { clip, cut, oneLine, padTo, visibleWidth, wrap } from './text.js';
+import { clipLine, truncateToWidth, oneLine, padTo, visibleWidth, wrapText } from './text.js';
 
 /** A tree node. Its texts are plain, and the renderer sanitizes and colors them. */
 export interface TreeNode {
@@ -36,7 +36,7 @@ interface Row {
 
 /** Renders a tree with aligned columns: branches, symbol, label, kind, time and note. */
 export function renderTree(nodes: readonly TreeNode[], layout: TreeLayout): string[] {
-  const rows = nodes.flatMap((node) => rowsOf(node, '', '', layout.style.unicode));
+  const rows = nodes.flatMap((node) => flattenNode(node, '', '', layout.style.unicode));
   const head = ({ node, stem }: Row): number =>
     stem.length + (node.phase === undefined ? 0 : 2) + visibleWidth(oneLine(node.label));
   const columns = {
@@ -44,10 +44,10 @@ export function renderTree(nodes: readonly TreeNode[], layout: TreeLayout): stri
     kind: Math.max(0, ...rows.map(({ node }) => visibleWidth(oneLine(node.kind ?? '')))),
     time: Math.max(0, ...rows.map(({ node }) => (node.time ?? '').length)),
   };
-  return rows.flatMap((row) => linesOf(row, columns, layout));
+  return rows.flatMap((row) => renderRow(row, columns, layout));
 }
 
-function rowsOf(node: TreeNode, stem: string, under: string, unicode: boolean): Row[] {
+function flattenNode(node: TreeNode, stem: string, under: string, unicode: boolean): Row[] {
   const lines = unicode
     ? { branch: '├─ ', last: '└─ ', through: '│  ' }
     : { branch: '|- ', last: '`- ', through: '|  ' };
@@ -56,7 +56,7 @@ function rowsOf(node: TreeNode, stem: string, under: string, unicode: boolean): 
     { node, stem, under: under + bar },
     ...node.children.flatMap((child, index) => {
       const isLast = index === node.children.length - 1;
-      return rowsOf(
+      return flattenNode(
         child,
         under + (isLast ? lines.last : lines.branch),
         under + (isLast ? '   ' : lines.through),
@@ -66,7 +66,7 @@ function rowsOf(node: TreeNode, stem: string, under: string, unicode: boolean): 
   ];
 }
 
-function linesOf(
+function renderRow(
   row: Row,
   columns: { label: number; kind: number; time: number },
   layout: TreeLayout,
@@ -82,28 +82,31 @@ function linesOf(
   if (columns.time > 0) cells.push(style.dim((node.time ?? '').padStart(columns.time)));
   const head = cells.join(GAP);
   const note = oneLine(node.note ?? '');
-  if (note === '') return [width === undefined ? head.trimEnd() : clip(head.trimEnd(), width, style.unicode)];
+  if (note === '')
+    return [width === undefined ? head.trimEnd() : clipLine(head.trimEnd(), width, style.unicode)];
 
   const color = (text: string): string =>
     node.phase === 'Failed' || node.phase === 'Cancelled' ? style.phase(node.phase, text) : style.dim(text);
   const before = visibleWidth(head) + GAP.length;
   if (width === undefined) return [`${head}${GAP}${color(note)}`];
   if (layout.wrapNotes !== true) {
-    const room = width - before;
+    const available = width - before;
     return [
-      room < 8 ? clip(head, width, style.unicode) : `${head}${GAP}${color(cut(note, room, style.unicode))}`,
+      available < 8
+        ? clipLine(head, width, style.unicode)
+        : `${head}${GAP}${color(truncateToWidth(note, available, style.unicode))}`,
     ];
   }
   const MIN_NOTE = 32;
   if (width - before >= MIN_NOTE) {
-    const [first = '', ...rest] = wrap(note, width - before);
+    const [first = '', ...rest] = wrapText(note, width - before);
     const margin = padTo(style.dim(row.under), before);
     return [`${head}${GAP}${color(first)}`, ...rest.map((line) => `${margin}${color(line)}`)];
   }
   // There is too little space next to the columns, so put the note on the following lines.
   const margin = `${style.dim(row.under)}  `;
   return [
-    clip(head, width, style.unicode),
-    ...wrap(note, width - visibleWidth(margin)).map((line) => `${margin}${color(line)}`),
+    clipLine(head, width, style.unicode),
+    ...wrapText(note, width - visibleWidth(margin)).map((line) => `${margin}${color(line)}`),
   ];
 }

@@ -11,11 +11,11 @@ export interface CodecOptions {
 }
 
 /** Serves the codec endpoint until Ctrl-C. */
-export async function codec(context: CommandContext, options: CodecOptions): Promise<number> {
+export async function runCodecCommand(context: CommandContext, options: CodecOptions): Promise<number> {
   const converter = await clientDataConverter(context, async () => (await context.openCluster()).kube);
   const [payloadCodec] = converter.payloadCodecs ?? [];
   if (payloadCodec === undefined) throw new Error('the data converter has no codec');
-  const origins = options.origin ?? (await embeddedOrigins(context));
+  const origins = options.origin ?? (await localWebUiOrigins(context));
   const { createCodecEndpoint } = await import('../../../../runtime/encryption/codec-endpoint.js');
   const server = createCodecEndpoint({
     codec: payloadCodec,
@@ -45,7 +45,7 @@ export async function codec(context: CommandContext, options: CodecOptions): Pro
 }
 
 /** Returns the Web UI origins of the local environment, if it is running. */
-async function embeddedOrigins(context: CommandContext): Promise<string[]> {
+async function localWebUiOrigins(context: CommandContext): Promise<string[]> {
   const cluster = await context.openCluster().catch(() => undefined);
   const ui = cluster?.embedded?.endpoints.temporalUi;
   if (!ui) return [];

@@ -24,16 +24,16 @@ compdef _drover drover`,
 export type Shell = keyof typeof SCRIPTS;
 
 /** Kept short because the shell blocks during completion. */
-const LIST_MS = 3000;
+const LIST_TIMEOUT_MS = 3000;
 const MAX_NAMES = 500;
 
-export function printScript({ terminal }: CommandContext, shell: Shell): number {
+export function printCompletionScript({ terminal }: CommandContext, shell: Shell): number {
   terminal.out(SCRIPTS[shell]);
   return EXIT.ok;
 }
 
 /** The parsed words before the cursor. */
-interface Typed {
+interface ParsedWords {
   command: Command;
   /** The number of positional arguments so far. */
   position: number;
@@ -45,29 +45,29 @@ interface Typed {
 const optionsOf = (command: Command | null): Option[] =>
   command === null ? [] : [...command.options, ...optionsOf(command.parent)];
 
-function read(program: Command, words: readonly string[]): Typed {
-  const typed: Typed = { command: program, position: 0, values: {}, open: undefined };
+function parseWords(program: Command, words: readonly string[]): ParsedWords {
+  const parsed: ParsedWords = { command: program, position: 0, values: {}, open: undefined };
   for (const word of words.flatMap((each) => /^(--[^=]+)=(.*)$/.exec(each)?.slice(1) ?? each)) {
-    const option = optionsOf(typed.command).find(({ long, short }) => word === long || word === short);
-    const below = typed.command.commands.find((each) => each.name() === word);
-    if (typed.open !== undefined) {
-      typed.values[typed.open.attributeName()] = word;
-      typed.open = undefined;
-    } else if (option?.required === true) typed.open = option;
-    else if (option !== undefined) typed.values[option.attributeName()] = true;
-    else if (below !== undefined) typed.command = below;
-    else typed.position += 1;
+    const option = optionsOf(parsed.command).find(({ long, short }) => word === long || word === short);
+    const subcommand = parsed.command.commands.find((each) => each.name() === word);
+    if (parsed.open !== undefined) {
+      parsed.values[parsed.open.attributeName()] = word;
+      parsed.open = undefined;
+    } else if (option?.required === true) parsed.open = option;
+    else if (option !== undefined) parsed.values[option.attributeName()] = true;
+    else if (subcommand !== undefined) parsed.command = subcommand;
+    else parsed.position += 1;
   }
-  return typed;
+  return parsed;
 }
 
 /** Prints the completions of the last word, one per line. */
-export async function complete(
+export async function printCompletions(
   { terminal, environment }: CommandContext,
   { program, words, kinds }: { program: Command; words: readonly string[]; kinds: NamedKinds },
 ): Promise<number> {
   const last = words.at(-1) ?? '';
-  const { command, position, values, open } = read(program, words.slice(0, -1));
+  const { command, position, values, open } = parseWords(program, words.slice(0, -1));
 
   async function candidates(): Promise<string[]> {
     if (open !== undefined) return open.argChoices ?? [];
@@ -85,7 +85,7 @@ export async function complete(
     const { items } = await kube.list(type, {
       namespace,
       limit: MAX_NAMES,
-      signal: AbortSignal.timeout(LIST_MS),
+      signal: AbortSignal.timeout(LIST_TIMEOUT_MS),
     });
     return items.map(({ metadata }) => metadata.name);
   }

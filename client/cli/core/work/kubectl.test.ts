@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { asksForHelp, takeDataDir } from './kubectl.js';
+import { asksForHelp, extractDataDirFlag } from './kubectl.js';
 
-describe('takeDataDir', () => {
-  it.each<[string[], ReturnType<typeof takeDataDir>]>([
+describe('extractDataDirFlag', () => {
+  it.each<[string[], ReturnType<typeof extractDataDirFlag>]>([
     [['get', 'drpx'], { args: ['get', 'drpx'] }],
     [['apply', '-f', 'x', '--data-dir', '/d'], { args: ['apply', '-f', 'x'], dataDir: '/d' }],
     [['--data-dir=/d', 'get', 'drp'], { args: ['get', 'drp'], dataDir: '/d' }],
     [['exec', 'p', '--', 'ls', '--data-dir', 'x'], { args: ['exec', 'p', '--', 'ls', '--data-dir', 'x'] }],
   ])('reads %j', (args, expected) => {
-    expect(takeDataDir(args)).toEqual(expected);
+    expect(extractDataDirFlag(args)).toEqual(expected);
   });
 });
 

@@ -1,12 +1,12 @@
 import { devNull } from 'node:os';
-import { lookup } from '../../../../local/index.js';
+import { lookupPrograms } from '../../../../local/index.js';
 import { chooseKubeconfig } from '../cluster.js';
 import { CliError } from '../cli-error.js';
 import type { CommandContext } from '../context.js';
 import { runAttached } from '../run-attached.js';
 
 /** Extracts `--data-dir` from kubectl's arguments, because commands suggested in hints end with that flag. */
-export function takeDataDir(args: readonly string[]): { args: string[]; dataDir?: string } {
+export function extractDataDirFlag(args: readonly string[]): { args: string[]; dataDir?: string } {
   const rest: string[] = [];
   let dataDir: string | undefined;
   for (let index = 0; index < args.length; index += 1) {
@@ -35,15 +35,15 @@ export function asksForHelp(args: readonly string[]): boolean {
 }
 
 /** Runs kubectl against the selected cluster and returns its exit code. */
-export async function passOn(context: CommandContext, given: readonly string[]): Promise<number> {
+export async function runKubectlCommand(context: CommandContext, given: readonly string[]): Promise<number> {
   const { environment } = context;
-  const { args, dataDir } = takeDataDir(given);
+  const { args, dataDir } = extractDataDirFlag(given);
   const options = dataDir === undefined ? context.options : { ...context.options, dataDir };
   const source = await chooseKubeconfig(options, environment).catch((error: unknown) => {
     if (asksForHelp(args)) return undefined;
     throw error;
   });
-  const { found } = await lookup(['kubectl'], environment.env);
+  const { found } = await lookupPrograms(['kubectl'], environment.env);
   if (found.kubectl === undefined) {
     throw new CliError('kubectl not found on the PATH or in the cache', {
       hints: ['install kubectl, or run "drover up", which provides it when it builds Kubernetes'],

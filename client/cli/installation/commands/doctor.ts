@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import type { OutputFormat } from '../../core/output-format.js';
-import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 
-export function addDoctor(program: Command, perform: Perform): void {
+export function addDoctor(program: Command, perform: CommandRunner): void {
   const command = program
     .command('doctor')
     .summary('diagnose problems and suggest fixes')
@@ -11,7 +11,9 @@ export function addDoctor(program: Command, perform: Perform): void {
     )
     .addOption(outputOption())
     .action((options: { output?: OutputFormat }, self: Command) =>
-      perform(self, async (context) => (await import('../work/doctor.js')).examine(context, options.output)),
+      perform(self, async (context) =>
+        (await import('../work/doctor.js')).runDoctorCommand(context, options.output),
+      ),
     );
   addExamples(command, [
     ['doctor', 'Check this machine before the first "up", or to troubleshoot'],

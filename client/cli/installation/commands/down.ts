@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import type { OutputFormat } from '../../core/output-format.js';
-import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 
-export function addDown(program: Command, perform: Perform): void {
+export function addDown(program: Command, perform: CommandRunner): void {
   const command = program
     .command('down')
     .summary('stop the processes started by "up"')
@@ -11,7 +11,9 @@ export function addDown(program: Command, perform: Perform): void {
     )
     .addOption(outputOption())
     .action((options: { output?: OutputFormat }, self: Command) =>
-      perform(self, async (context) => (await import('../work/down.js')).takeDown(context, options.output)),
+      perform(self, async (context) =>
+        (await import('../work/down.js')).runDownCommand(context, options.output),
+      ),
     );
   addExamples(command, [['down --data-dir /tmp/second', 'Stop the environment in another data directory']]);
 }

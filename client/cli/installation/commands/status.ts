@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import type { OutputFormat } from '../../core/output-format.js';
-import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 
-export function addStatus(program: Command, perform: Perform): void {
+export function addStatus(program: Command, perform: CommandRunner): void {
   const command = program
     .command('status')
     .summary('show the status of the processes started by "up"')
@@ -11,7 +11,9 @@ export function addStatus(program: Command, perform: Perform): void {
     )
     .addOption(outputOption())
     .action((options: { output?: OutputFormat }, self: Command) =>
-      perform(self, async (context) => (await import('../work/status.js')).show(context, options.output)),
+      perform(self, async (context) =>
+        (await import('../work/status.js')).runStatusCommand(context, options.output),
+      ),
     );
   addExamples(command, [['status -o json', 'Print the status as JSON']]);
 }

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
-import { addExamples, type Perform, yesOption } from '../../core/commands/shared.js';
+import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { UninstallOptions } from '../work/uninstall.js';
 
-export function addUninstall(program: Command, perform: Perform): void {
+export function addUninstall(program: Command, perform: CommandRunner): void {
   const command = program
     .command('uninstall')
     .summary('remove Drover from a cluster')
@@ -16,7 +16,9 @@ export function addUninstall(program: Command, perform: Perform): void {
     .option('--timeout <seconds>', 'how long to wait for canceled runs to finish', '600')
     .addOption(yesOption())
     .action((options: UninstallOptions, self: Command) =>
-      perform(self, async (context) => (await import('../work/uninstall.js')).uninstall(context, options)),
+      perform(self, async (context) =>
+        (await import('../work/uninstall.js')).runUninstallCommand(context, options),
+      ),
     );
   addExamples(command, [
     ['uninstall', 'Show what would be removed and ask for confirmation'],

@@ -1,8 +1,8 @@
 import { type Command, Option } from 'commander';
-import { addExamples, outputOption, type Perform, yesOption } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { UpFlags } from '../work/up.js';
 
-export function addUp(program: Command, perform: Perform): void {
+export function addUp(program: Command, perform: CommandRunner): void {
   const command = program
     .command('up')
     .summary('start the local environment on this machine')
@@ -23,7 +23,7 @@ export function addUp(program: Command, perform: Perform): void {
     .addOption(yesOption())
     .addOption(outputOption())
     .action((flags: UpFlags, self: Command) =>
-      perform(self, async (context) => (await import('../work/up.js')).bringUp(context, flags)),
+      perform(self, async (context) => (await import('../work/up.js')).runUpCommand(context, flags)),
     );
   addExamples(command, [
     ['up', 'Start the local environment in ./.drover'],

@@ -7,28 +7,31 @@ import { CliError } from '../../core/cli-error.js';
 import { EXIT } from '../../core/exit-codes.js';
 import type { CommandContext } from '../../core/context.js';
 import {
-  describeSigns,
+  describeControllerEvidence,
   findForeignWebhooks,
   findPreviousController,
   PREVIOUS_CONTROLLER_NAMES,
 } from '../../../../kube/previous-controller.js';
-import { readDefinitionGaps } from '../../core/definition-gaps.js';
+import { readCrdGaps } from '../../core/definition-gaps.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
-import { askWebhooks } from '../../core/serving-bridge.js';
+import { probeWebhooks } from '../../core/serving-bridge.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
 import { GLOBAL_HUB_NAMESPACE } from '../../../../api/migration/names.js';
 import { findGlobalHubManager } from '../../../../components/migration/shared/global-hub-manager.js';
-import { endOtherRuns, findOtherRuns } from '../other-runs.js';
-import { openTemporalOf, temporalTarget } from '../../core/temporal.js';
-import { findWebhooks } from '../uninstall.js';
+import { formatTerminateRunsCommand, findOtherClusterRuns } from '../other-runs.js';
+import { openClusterTemporal, resolveTemporalTarget } from '../../core/temporal.js';
+import { findDroverWebhooks } from '../uninstall.js';
 import { CRD_DIR } from './status.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 
 /** Checks this machine, the data directory and the selected cluster. Returns exit code 3 if there is a problem. */
-export async function examine(context: CommandContext, format: OutputFormat | undefined): Promise<number> {
+export async function runDoctorCommand(
+  context: CommandContext,
+  format: OutputFormat | undefined,
+): Promise<number> {
   const { terminal, options, environment } = context;
   const findings = await doctor({ dataDir: context.dataDir, crdDir: CRD_DIR, env: environment.env });
   const chosen =
@@ -37,7 +40,7 @@ export async function examine(context: CommandContext, format: OutputFormat | un
   findings.push(...(await otherRunsFindings(context)));
   if (format !== undefined) await printValue(terminal, findings, format);
   else
-    for (const line of findings.flatMap((finding) => findingLines(finding, terminal.outStyle)))
+    for (const line of findings.flatMap((finding) => renderFinding(finding, terminal.outStyle)))
       terminal.out(line);
   return findings.some((finding) => finding.level === 'problem') ? EXIT.error : EXIT.ok;
 }
@@ -56,7 +59,7 @@ async function clusterFindings(context: CommandContext): Promise<Finding[]> {
       level: 'ok',
       message: `context ${name} (${kube.server}) is reachable, ${version.gitVersion}`,
     };
-    const definitions = await Promise.all(
+    const missingCrds = await Promise.all(
       (['DRPlan', 'DRWorkflow', 'DRPlanExecution'] as const).map(async (kind): Promise<Finding[]> => {
         try {
           await kube.resolve(API_VERSION, kind);
@@ -75,10 +78,10 @@ async function clusterFindings(context: CommandContext): Promise<Finding[]> {
     );
     return [
       found,
-      ...definitions.flat(),
-      ...(await definitionFindings(kube)),
+      ...missingCrds.flat(),
+      ...(await crdFindings(kube)),
       ...(await webhookFindings(kube)),
-      ...(await predecessorFindings(kube)),
+      ...(await previousControllerFindings(kube)),
       ...(await globalHubFindings(kube)),
     ];
   } catch (error) {
@@ -111,20 +114,20 @@ async function otherRunsFindings(context: CommandContext): Promise<Finding[]> {
   // Other findings already report a missing cluster or Temporal server.
   const cluster = await context.openCluster().catch(() => undefined);
   if (cluster === undefined) return [];
-  const target = temporalTarget(context, cluster, undefined);
+  const target = resolveTemporalTarget(context, cluster, undefined);
   if (target === undefined) return [];
   try {
-    const access = await openTemporalOf(context, cluster, {
+    const access = await openClusterTemporal(context, cluster, {
       recordedNamespace: undefined,
       whose: 'this cluster',
     });
     try {
-      const others = await findOtherRuns(access.runs, await readClusterUid(cluster.kube));
+      const others = await findOtherClusterRuns(access.runs, await readClusterUid(cluster.kube));
       return others.map(({ cluster: id, workflowIds }) => ({
         subject: 'runs of other clusters',
         level: 'ok',
         message: `${workflowIds.length} open in Temporal for cluster ${id}: ${workflowIds.slice(0, MAX_NAMED_RUNS).join(', ')}${workflowIds.length > MAX_NAMED_RUNS ? ', …' : ''}`,
-        advice: `this installation does not manage them; if that cluster is permanently gone, run: ${endOtherRuns(id, target.namespace)}`,
+        advice: `this installation does not manage them; if that cluster is permanently gone, run: ${formatTerminateRunsCommand(id, target.namespace)}`,
       }));
     } finally {
       await access.close();
@@ -139,7 +142,7 @@ const MAX_NAMED_RUNS = 5;
 
 /** Webhooks are optional, so their absence is only a warning. */
 async function webhookFindings(kube: KubeClient): Promise<Finding[]> {
-  const webhooks = await findWebhooks(kube).catch((error: unknown) => {
+  const webhooks = await findDroverWebhooks(kube).catch((error: unknown) => {
     if (error instanceof KubeError && error.code === 403) return undefined;
     throw error;
   });
@@ -158,7 +161,7 @@ async function webhookFindings(kube: KubeClient): Promise<Finding[]> {
 
 /** Unreachable webhooks block the creation of all Drover objects. */
 async function unreachableFindings(kube: KubeClient): Promise<Finding[]> {
-  const answer = await askWebhooks(kube);
+  const answer = await probeWebhooks(kube);
   if (answer.kind !== 'unreachable') return [];
   return [
     {
@@ -172,8 +175,8 @@ async function unreachableFindings(kube: KubeClient): Promise<Finding[]> {
 }
 
 /** Reports CRDs that differ from those of this release. */
-async function definitionFindings(kube: KubeClient): Promise<Finding[]> {
-  const gaps = await readDefinitionGaps(kube);
+async function crdFindings(kube: KubeClient): Promise<Finding[]> {
+  const gaps = await readCrdGaps(kube);
   return gaps.flatMap(({ kind, state, lacks: [lacking] }): Finding[] => {
     if (lacking !== undefined)
       return [
@@ -199,7 +202,7 @@ async function definitionFindings(kube: KubeClient): Promise<Finding[]> {
 const OWN_WEBHOOKS = 'drover';
 
 /** Reports whether the controller that Drover replaces is still running or has left webhooks behind. */
-async function predecessorFindings(kube: KubeClient): Promise<Finding[]> {
+async function previousControllerFindings(kube: KubeClient): Promise<Finding[]> {
   const subject = 'previous controller';
   try {
     const [signs, webhooks] = await Promise.all([
@@ -213,7 +216,7 @@ async function predecessorFindings(kube: KubeClient): Promise<Finding[]> {
             {
               subject,
               level: 'problem',
-              message: `still running: ${describeSigns(signs)}; the bridge starts no runs until it stops`,
+              message: `still running: ${describeControllerEvidence(signs)}; the bridge starts no runs until it stops`,
               advice:
                 'wait for its executions to finish, then scale it to zero; the bridge detects this automatically',
             },
@@ -238,7 +241,7 @@ async function predecessorFindings(kube: KubeClient): Promise<Finding[]> {
 }
 
 /** Renders a finding on one line, with its advice below. */
-export function findingLines({ subject, level, message, advice }: Finding, style: Style): string[] {
+export function renderFinding({ subject, level, message, advice }: Finding, style: Style): string[] {
   const SUBJECT_WIDTH = 24;
   const sign = { ok: style.sign('Succeeded'), warning: style.warn('!'), problem: style.sign('Failed') }[
     level

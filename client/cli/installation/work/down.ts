@@ -6,7 +6,10 @@ import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 
 /** Stops the processes that `up` started for the data directory. */
-export async function takeDown(context: CommandContext, format: OutputFormat | undefined): Promise<number> {
+export async function runDownCommand(
+  context: CommandContext,
+  format: OutputFormat | undefined,
+): Promise<number> {
   const { terminal, dataDir } = context;
   const result = await down({ dataDir, progress: printProgress(terminal) });
   if (format !== undefined) await printValue(terminal, result, format);

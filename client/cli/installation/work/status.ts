@@ -7,7 +7,7 @@ import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { type Field, fieldLines } from '../../core/render/fields.js';
 import type { Style } from '../../core/render/style.js';
-import { table } from '../../core/render/table.js';
+import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
 
@@ -15,22 +15,27 @@ import { age } from '../../core/render/time.js';
 export const CRD_DIR = join(packageRoot(), 'deploy', 'crds');
 
 /** Shows the status of the processes that `up` started. Returns exit code 3 unless everything is running. */
-export async function show(context: CommandContext, format: OutputFormat | undefined): Promise<number> {
+export async function runStatusCommand(
+  context: CommandContext,
+  format: OutputFormat | undefined,
+): Promise<number> {
   const { terminal } = context;
   const result = await status({ dataDir: context.dataDir, crdDir: CRD_DIR });
   if (format !== undefined) await printValue(terminal, result, format);
   else {
-    for (const line of statusLines(result, terminal.outStyle, context.now())) terminal.out(line);
-    if (result.summary !== 'up') terminal.note(`next: ${context.say('up')}`);
+    for (const line of renderEnvironmentStatus(result, terminal.outStyle, context.now())) terminal.out(line);
+    if (result.summary !== 'up') terminal.note(`next: ${context.formatCommand('up')}`);
     if (result.installed.some(({ problem }) => problem !== undefined)) {
-      terminal.note(`or, to stop the remaining processes after an uninstall: ${context.say('down')}`);
+      terminal.note(
+        `or, to stop the remaining processes after an uninstall: ${context.formatCommand('down')}`,
+      );
     }
   }
   return result.summary === 'up' ? EXIT.ok : EXIT.error;
 }
 
 /** Renders the state and addresses of the processes and services. */
-export function statusLines(result: StatusResult, style: Style, now: number): string[] {
+export function renderEnvironmentStatus(result: StatusResult, style: Style, now: number): string[] {
   const { summary, mode, endpoints, processes, services, installed } = result;
   const tone = { up: style.good, degraded: style.bad, down: style.dim }[summary];
   const lines = fieldLines(
@@ -56,7 +61,7 @@ export function statusLines(result: StatusResult, style: Style, now: number): st
       age(startedAt, now),
       log,
     ]);
-    lines.push('', ...table(['PROCESS', 'STATE', 'PID', 'AGE', 'LOG'], rows));
+    lines.push('', ...renderTextTable(['PROCESS', 'STATE', 'PID', 'AGE', 'LOG'], rows));
   }
   if (services.length > 0) {
     const rows = services.map(({ name, address, problem }) => [
@@ -65,7 +70,7 @@ export function statusLines(result: StatusResult, style: Style, now: number): st
       address,
       oneLine(problem ?? ''),
     ]);
-    lines.push('', ...table(['SERVICE', 'STATE', 'ADDRESS', ''], rows));
+    lines.push('', ...renderTextTable(['SERVICE', 'STATE', 'ADDRESS', ''], rows));
   }
   return lines;
 }

@@ -2,17 +2,17 @@ import { errorMessage } from '../../../../api/core/errors.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import type { ObjectKey } from '../../../../kube/object.js';
 import { CliError } from '../../core/cli-error.js';
-import { confirmIntent } from '../../core/confirm.js';
+import { confirmAction } from '../../core/confirm.js';
 import { runsControlPlane, type Cluster } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { findServingBridge } from '../../core/serving-bridge.js';
 import {
-  cancelRuns,
+  cancelAllExecutions,
   findInstallation,
-  findWebhooks,
-  releaseExecutions,
-  removeAll,
+  findDroverWebhooks,
+  removeExecutionFinalizers,
+  deleteAllAndWait,
   removeSnapshots,
 } from '../uninstall.js';
 import type { FoundExecution, Installation } from '../uninstall.js';
@@ -33,26 +33,32 @@ const MAX_NAMED = 5;
 const REMOVE_TIMEOUT_MS = 120_000;
 
 /** Removes Drover from the selected cluster. */
-export async function uninstall(context: CommandContext, options: UninstallOptions): Promise<number> {
+export async function runUninstallCommand(
+  context: CommandContext,
+  options: UninstallOptions,
+): Promise<number> {
   const { terminal } = context;
   const { kube, context: name, embedded } = await context.openCluster();
   const found = await findInstallation(kube);
   const live = found.executions.filter(({ hasEnded }) => !hasEnded);
-  await confirmIntent(
+  await confirmAction(
     terminal,
     {
       question: 'Remove all of this?',
-      facts: [['context', `${name} (${kube.server})`], ...facts(found, options.keepKinds === true)],
-      warnings: warnings(live, options),
+      facts: [
+        ['context', `${name} (${kube.server})`],
+        ...summarizeInstallation(found, options.keepKinds === true),
+      ],
+      warnings: buildWarnings(live, options),
     },
     options.yes === true,
   );
-  await endRuns(context, kube, live, options);
-  await remove(context, kube, found.programs, 'bridge and worker');
-  if (options.ignoreBridge !== true) await refuseServing(context, kube, { found, embedded });
+  await ensureRunsFinished(context, kube, live, options);
+  await remove(context, kube, found.deployments, 'bridge and worker');
+  if (options.ignoreBridge !== true) await ensureNoBridgeRunning(context, kube, { found, embedded });
   await remove(context, kube, found.webhooks, 'webhooks');
-  const released = await releaseExecutions(kube);
-  if (released > 0) terminal.note(`finalizers: removed from ${countOf(released, 'execution')}`);
+  const released = await removeExecutionFinalizers(kube);
+  if (released > 0) terminal.note(`finalizers: removed from ${pluralize(released, 'execution')}`);
   // Minutes may have passed since the first read. A workspace created since then must not be deleted with its CRD.
   const now = await findInstallation(kube);
   if (options.keepKinds !== true) {
@@ -61,15 +67,15 @@ export async function uninstall(context: CommandContext, options: UninstallOptio
     const snapshots = await removeSnapshots(kube);
     if (snapshots > 0) terminal.note(`snapshots: removed ${snapshots}`);
   }
-  if ((await findWebhooks(kube)).length > 0) {
+  if ((await findDroverWebhooks(kube)).length > 0) {
     throw new CliError('a bridge is still running and has recreated the webhooks', {
       hints: ['stop it, then run this command again'],
     });
   }
-  for (const group of now.groupsInUse) terminal.note(`kept: ${keptOf(group)}`);
+  for (const group of now.groupsInUse) terminal.note(`kept: ${describeKeptGroup(group)}`);
   if (embedded !== undefined) {
     terminal.out('Drover was removed from this cluster. To stop the processes started by "up", run:');
-    terminal.out(`  ${context.say('down')}`);
+    terminal.out(`  ${context.formatCommand('down')}`);
     return EXIT.ok;
   }
   terminal.out(
@@ -82,7 +88,7 @@ export async function uninstall(context: CommandContext, options: UninstallOptio
 }
 
 /** A bridge outside the cluster would keep running without its CRDs and register its webhooks again. */
-async function refuseServing(
+async function ensureNoBridgeRunning(
   context: CommandContext,
   kube: KubeClient,
   { found, embedded }: { found: Installation; embedded: Cluster['embedded'] },
@@ -92,59 +98,59 @@ async function refuseServing(
       context.terminal.note(`bridge: checking whether one is still running (up to ${seconds} s)`),
   });
   if (serving === undefined) return;
-  const others = found.programs.length === 0 ? '' : ' even though the Deployments were removed';
+  const others = found.deployments.length === 0 ? '' : ' even though the Deployments were removed';
   throw new CliError(`${serving}${others}; nothing else was removed`, {
-    hints: [howToStop(context, embedded), 'to continue anyway, pass --ignore-bridge'],
+    hints: [formatStopHint(context, embedded), 'to continue anyway, pass --ignore-bridge'],
   });
 }
 
-function howToStop(context: CommandContext, embedded: Cluster['embedded']): string {
+function formatStopHint(context: CommandContext, embedded: Cluster['embedded']): string {
   if (embedded === undefined)
     return 'stop the bridge and worker that run outside the cluster, then run this command again';
-  const stops = `this bridge was started by "up": ${context.say('down')} stops it`;
+  const stops = `this bridge was started by "up": ${context.formatCommand('down')} stops it`;
   return runsControlPlane(embedded)
     ? `${stops} together with this cluster, whose data is in ${embedded.paths.root}`
     : `${stops}; then run this command again`;
 }
 
-function facts(found: Installation, keepKinds: boolean): [string, string][] {
-  const { executions, plans, workflows, programs, webhooks, kinds } = found;
+function summarizeInstallation(found: Installation, keepKinds: boolean): [string, string][] {
+  const { executions, plans, workflows, deployments, webhooks, kinds } = found;
   const named = (keys: readonly ObjectKey[]): string =>
     keys.length === 0 ? 'none' : keys.map(({ name }) => name).join(', ');
   const objects = [
-    countOf(workflows, 'workflow'),
-    countOf(plans, 'plan'),
-    countOf(executions.length, 'execution'),
+    pluralize(workflows, 'workflow'),
+    pluralize(plans, 'plan'),
+    pluralize(executions.length, 'execution'),
   ].join(', ');
   return [
-    ['deployments', named(programs)],
+    ['deployments', named(deployments)],
     ['webhooks', webhooks.length === 0 ? 'none' : webhooks.map(({ kind }) => kind).join(', ')],
     ['CRDs', keepKinds ? `kept, with ${objects}` : `${named(kinds)}, with ${objects}`],
-    ...found.groupsInUse.map((group): [string, string] => ['kept', keptOf(group)]),
+    ...found.groupsInUse.map((group): [string, string] => ['kept', describeKeptGroup(group)]),
   ];
 }
 
-const keptOf = (group: string): string =>
+const describeKeptGroup = (group: string): string =>
   `the CRDs of ${group}, whose objects will no longer be reconciled; to remove these CRDs too, delete the objects while a bridge is running`;
 
-function warnings(live: readonly FoundExecution[], options: UninstallOptions): string[] {
+function buildWarnings(live: readonly FoundExecution[], options: UninstallOptions): string[] {
   if (live.length === 0) return [];
-  const what = `${notEnded(live)}: ${names(live)}`;
+  const what = `${describeUnfinished(live)}: ${formatNames(live)}`;
   if (options.cancelRuns === true) return [`${what}; they will be canceled`];
   return [options.abandonRuns === true ? `${what}; they will be abandoned` : what];
 }
 
-const notEnded = ({ length }: readonly FoundExecution[]): string =>
+const describeUnfinished = ({ length }: readonly FoundExecution[]): string =>
   length === 1 ? '1 execution has not finished' : `${length} executions have not finished`;
 
-const countOf = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
-function names(executions: readonly FoundExecution[]): string {
+function formatNames(executions: readonly FoundExecution[]): string {
   const shown = executions.slice(0, MAX_NAMED).map(({ namespace, name }) => `${namespace}/${name}`);
   return executions.length > MAX_NAMED ? `${shown.join(', ')}, …` : shown.join(', ');
 }
 
-async function endRuns(
+async function ensureRunsFinished(
   context: CommandContext,
   kube: KubeClient,
   live: readonly FoundExecution[],
@@ -159,7 +165,7 @@ async function endRuns(
   let left = live;
   if (options.cancelRuns === true && live.length > 0) {
     let shown = -1;
-    left = await cancelRuns(kube, {
+    left = await cancelAllExecutions(kube, {
       timeoutMs: seconds * 1000,
       onWait: (count) => {
         if (count !== shown) context.terminal.note(`runs: waiting for ${count} to finish`);
@@ -172,11 +178,11 @@ async function endRuns(
     });
   }
   if (left.length === 0 || options.abandonRuns === true) return;
-  throw new CliError(`${notEnded(left)}: ${names(left)}; nothing was removed`, {
+  throw new CliError(`${describeUnfinished(left)}: ${formatNames(left)}; nothing was removed`, {
     hints: [
       ...(options.cancelRuns === true
         ? [
-            `to see what blocks them, run: ${context.say('describe EXECUTION -n NAMESPACE')}; they can finish only while a bridge is running`,
+            `to see what blocks them, run: ${context.formatCommand('describe EXECUTION -n NAMESPACE')}; they can finish only while a bridge is running`,
           ]
         : ['wait for them to finish, or cancel them with --cancel-runs']),
       'to uninstall anyway, pass --abandon-runs; they may keep running in Temporal until you terminate them',
@@ -192,7 +198,7 @@ async function remove(
 ): Promise<void> {
   if (keys.length === 0) return;
   context.terminal.note(`${what}: removing`);
-  const left = await removeAll(kube, keys, { timeoutMs: REMOVE_TIMEOUT_MS });
+  const left = await deleteAllAndWait(kube, keys, { timeoutMs: REMOVE_TIMEOUT_MS });
   if (left.length > 0) {
     throw new CliError(
       `${what}: not deleted: ${left.map(({ kind, name }) => `${kind} ${name}`).join(', ')}`,

@@ -9,11 +9,11 @@ import {
   type UpOptions,
   type UpResult,
 } from '../../../../local/index.js';
-import { nodeProgram } from '../../../../local/node-program.js';
+import { buildNodeCommand } from '../../../../local/node-program.js';
 import { oceanbaseOperator } from '../../../../local/operator.js';
 import { packageRoot } from '../../../../runtime/package-root.js';
 import { CliError, usageError } from '../../core/cli-error.js';
-import { confirmIntent } from '../../core/confirm.js';
+import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { onInterrupt } from '../../core/interrupt.js';
@@ -36,7 +36,7 @@ export interface UpFlags {
 }
 
 /** Starts the local environment. With `--foreground`, supervises it until Ctrl-C. */
-export async function bringUp(context: CommandContext, flags: UpFlags): Promise<number> {
+export async function runUpCommand(context: CommandContext, flags: UpFlags): Promise<number> {
   const { terminal, options: global } = context;
   if (global.context !== undefined) {
     throw usageError(
@@ -50,9 +50,9 @@ export async function bringUp(context: CommandContext, flags: UpFlags): Promise<
   const options: UpOptions = {
     dataDir: context.dataDir,
     crdDir: join(root, 'deploy', 'crds'),
-    bridge: programOf(root, 'crd-bridge'),
-    worker: programOf(root, 'worker'),
-    server: programOf(root, 'drover-server'),
+    bridge: componentCommand(root, 'crd-bridge'),
+    worker: componentCommand(root, 'worker'),
+    server: componentCommand(root, 'drover-server'),
     progress: printProgress(terminal),
     env: context.environment.env,
     ...(flags.ephemeral === true && { ephemeral: true }),
@@ -66,13 +66,13 @@ export async function bringUp(context: CommandContext, flags: UpFlags): Promise<
     ...(flags.temporalNamespace !== undefined && { temporalNamespace: flags.temporalNamespace }),
     ...(flags.with === 'oceanbase' && { operator: await oceanbaseOperator() }),
     async confirm(what) {
-      await confirmIntent(terminal, { question: 'Continue?', facts: [['change', what]] }, flags.yes === true);
+      await confirmAction(terminal, { question: 'Continue?', facts: [['change', what]] }, flags.yes === true);
       return true;
     },
   };
   const interrupt = onInterrupt();
   const result = await upUnlessInterrupted(context, options, interrupt);
-  if (flags.output === undefined) tell(context, result, flags);
+  if (flags.output === undefined) printUpSummary(context, result, flags);
   else
     await printValue(
       terminal,
@@ -103,31 +103,31 @@ async function upUnlessInterrupted(
   options: UpOptions,
   interrupt: ReturnType<typeof onInterrupt>,
 ): Promise<UpResult> {
-  const tellAbort = (): void => {
+  const reportAbort = (): void => {
     if (!interrupt.interrupted()) return;
     terminal.note(
       'interrupted: stopping the processes that were started; press Ctrl-C again to exit now and stop them later with "down"',
     );
   };
-  interrupt.signal.addEventListener('abort', tellAbort);
+  interrupt.signal.addEventListener('abort', reportAbort);
   try {
     return await up({ ...options, signal: interrupt.signal });
   } catch (error) {
     if (!(error instanceof UpInterrupted)) throw error;
     throw new CliError(error.message, { exitCode: EXIT.interrupted, cause: error });
   } finally {
-    interrupt.signal.removeEventListener('abort', tellAbort);
+    interrupt.signal.removeEventListener('abort', reportAbort);
   }
 }
 
-function programOf(root: string, room: 'crd-bridge' | 'worker' | 'drover-server'): ChildCommand {
-  const main = join(root, 'dist', 'programs', `${room}.js`);
+function componentCommand(root: string, component: 'crd-bridge' | 'worker' | 'drover-server'): ChildCommand {
+  const main = join(root, 'dist', 'programs', `${component}.js`);
   if (!existsSync(main)) {
     throw new CliError(`${main} not found: the package is incomplete`, {
       hints: ['reinstall Drover, or rebuild it if this is a source checkout'],
     });
   }
-  return nodeProgram(room, main);
+  return buildNodeCommand(component, main);
 }
 
 /** Returns the commands to suggest after startup. */
@@ -148,7 +148,7 @@ function firstSteps(flags: UpFlags, { sites }: UpResult): string[] {
   return [`kubectl apply -f ${shippedArgument('examples/minimal/plan.yaml')}`, 'run hello --watch'];
 }
 
-function tell(context: CommandContext, result: UpResult, flags: UpFlags): void {
+function printUpSummary(context: CommandContext, result: UpResult, flags: UpFlags): void {
   const { terminal } = context;
   const { endpoints, kubeconfig, sites, started, elapsedSeconds } = result;
   const style = terminal.outStyle;
@@ -171,6 +171,6 @@ function tell(context: CommandContext, result: UpResult, flags: UpFlags): void {
   );
   for (const line of lines) terminal.out(`  ${line}`);
   terminal.out('Next:');
-  for (const step of firstSteps(flags, result)) terminal.out(`  ${context.say(step)}`);
+  for (const step of firstSteps(flags, result)) terminal.out(`  ${context.formatCommand(step)}`);
   terminal.out(`  export KUBECONFIG=${kubeconfig}   # to use kubectl directly`);
 }

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { MigrationFlags } from '../flags.js';
 
 /** Adds `drover hubs …`, which manages the simulated hubs started by `up --hubs`. */
-export function addHubs(program: Command, perform: Perform): void {
+export function addHubsCommands(program: Command, perform: CommandRunner): void {
   const hubs = program
     .command('hubs')
     .description('manage the simulated hubs and clusters started by "up --hubs"');
@@ -12,19 +12,23 @@ export function addHubs(program: Command, perform: Perform): void {
     .description('show which hub each klusterlet is actually connected to')
     .addOption(outputOption())
     .action((flags: MigrationFlags, self: Command) =>
-      perform(self, async (context) => (await import('../work/hubs.js')).get(context, flags)),
+      perform(self, async (context) => (await import('../work/hubs.js')).getSimulatedHubs(context, flags)),
     );
   const add = hubs
     .command('add <hub> <clusters...>')
     .description('add simulated clusters to a hub')
     .action((hub: string, clusters: string[], _: object, self: Command) =>
-      perform(self, async (context) => (await import('../work/hubs.js')).add(context, hub, clusters)),
+      perform(self, async (context) =>
+        (await import('../work/hubs.js')).addSimulatedClusters(context, hub, clusters),
+      ),
     );
   const set = hubs
     .command('set <cluster> [setting=value...]')
     .description('delay an action of a cluster or hub; without settings, list the available ones')
-    .action((name: string, knobs: string[], _: object, self: Command) =>
-      perform(self, async (context) => (await import('../work/hubs.js')).set(context, name, knobs)),
+    .action((name: string, settings: string[], _: object, self: Command) =>
+      perform(self, async (context) =>
+        (await import('../work/hubs.js')).setSimulatorDelays(context, name, settings),
+      ),
     );
   for (const command of [hubs, get]) addExamples(command, [['hubs get', 'list clusters and their hubs']]);
   addExamples(add, [['hubs add hub-a cluster1 cluster2', 'add two clusters to migrate']]);
@@ -32,12 +36,12 @@ export function addHubs(program: Command, perform: Perform): void {
 }
 
 /** Adds `drover hub-agent` and `drover gateway`, which start components that parse their own options. */
-export function addMigrationPrograms(program: Command, perform: Perform): void {
-  const programs = {
+export function addMigrationComponentCommands(program: Command, perform: CommandRunner): void {
+  const components = {
     'hub-agent': 'run the hub agent',
     gateway: 'run the gateway for agents that use CloudEvents',
   };
-  for (const [name, summary] of Object.entries(programs)) {
+  for (const [name, summary] of Object.entries(components)) {
     const command = program
       .command(`${name} [options...]`)
       .summary(summary)
@@ -45,7 +49,7 @@ export function addMigrationPrograms(program: Command, perform: Perform): void {
       .allowUnknownOption()
       .action((args: string[], _: object, self: Command) =>
         perform(self, async (context) =>
-          (await import('../work/program.js')).runProgram(context, name, args),
+          (await import('../work/program.js')).spawnComponent(context, name, args),
         ),
       );
     addExamples(command, [[`${name} -- --help`, 'list its options']]);

@@ -1,27 +1,30 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type Perform, yesOption } from '../../core/commands/shared.js';
-import type { MigrationFlags, SpecFlags } from '../flags.js';
+import { addExamples, outputOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
+import type { MigrationFlags, MigrationSpecFlags } from '../flags.js';
 
-const LOOKS = {
+const INSPECT_COMMANDS = {
   describe: "show a migration's stages, its clusters by result, and what it is waiting for",
   clusters: 'show the result for each cluster',
   explain: 'explain what happened and what to do next',
 } as const;
-const REQUESTS = {
+const REQUEST_COMMANDS = {
   cancel: 'stop a migration and roll back the clusters that have not reached the target',
   rollback: 'retry the rollback of a failed migration',
   clean: 'retry the cleanup of a finished migration',
 } as const;
 
-export function addMigration(program: Command, perform: Perform): void {
+export function addMigrationCommands(program: Command, perform: CommandRunner): void {
   const migration = program
     .command('migration')
     .summary('move managed clusters between hubs')
     .description(
       'Moves managed clusters from one hub to another. The default namespace is multicluster-global-hub; use -n to change it.',
     );
-  addStarts(migration, perform);
-  for (const [verb, summary] of Object.entries(REQUESTS) as [keyof typeof REQUESTS, string][]) {
+  addStartCommands(migration, perform);
+  for (const [verb, summary] of Object.entries(REQUEST_COMMANDS) as [
+    keyof typeof REQUEST_COMMANDS,
+    string,
+  ][]) {
     const command = migration
       .command(`${verb} <migration>`)
       .description(summary)
@@ -30,20 +33,20 @@ export function addMigration(program: Command, perform: Perform): void {
       .addOption(outputOption())
       .action((name: string, flags: MigrationFlags, self: Command) =>
         perform(self, async (context) =>
-          (await import('../work/request.js')).request(context, { verb, name }, flags),
+          (await import('../work/request.js')).requestMigrationAction(context, { verb, name }, flags),
         ),
       );
     addExamples(command, [[`migration ${verb} move-six --watch`, summary]]);
   }
-  addLooks(migration, perform);
-  addAgents(migration, perform);
+  addInspectCommands(migration, perform);
+  addAgentCommands(migration, perform);
   addExamples(migration, [
     ['migration run cluster1 cluster2 --from hub-a --to hub-b --watch', 'move two clusters'],
     ['migration explain move-six', 'show why it failed and what to do'],
   ]);
 }
 
-function addStarts(migration: Command, perform: Perform): void {
+function addStartCommands(migration: Command, perform: CommandRunner): void {
   const withSpec = (name: string, summary: string): Command =>
     addExamples(migration.command(`${name} [clusters...]`), [
       [`migration ${name} cluster1 cluster2 --from hub-a --to hub-b`, summary],
@@ -58,53 +61,59 @@ function addStarts(migration: Command, perform: Perform): void {
     .option('--name <name>', 'name of the migration (default: generated from the hub names)')
     .option('-w, --watch', 'watch the migration until it finishes')
     .addOption(yesOption())
-    .action((clusters: string[], flags: SpecFlags, self: Command) =>
-      perform(self, async (context) => (await import('../work/run.js')).run(context, clusters, flags)),
+    .action((clusters: string[], flags: MigrationSpecFlags, self: Command) =>
+      perform(self, async (context) =>
+        (await import('../work/run.js')).createMigration(context, clusters, flags),
+      ),
     );
   withSpec('preflight', 'check hubs, agents and clusters without changing anything').action(
-    (clusters: string[], flags: SpecFlags, self: Command) =>
+    (clusters: string[], flags: MigrationSpecFlags, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/preflight.js')).preflight(context, clusters, flags),
+        (await import('../work/preflight.js')).runMigrationPreflight(context, clusters, flags),
       ),
   );
 }
 
-function addLooks(migration: Command, perform: Perform): void {
+function addInspectCommands(migration: Command, perform: CommandRunner): void {
   const add = (verb: string, argument: string, summary: string): Command =>
     addExamples(migration.command(`${verb} ${argument}`), [[`migration ${verb} move-six`, summary]])
       .description(summary)
       .addOption(outputOption());
   add('get', '[migration]', 'list migrations, or show one').action(
     (name: string | undefined, flags: MigrationFlags, self: Command) =>
-      perform(self, async (context) => (await import('../work/look.js')).get(context, name, flags)),
+      perform(self, async (context) => (await import('../work/look.js')).getMigrations(context, name, flags)),
   );
-  for (const [verb, summary] of Object.entries(LOOKS) as [keyof typeof LOOKS, string][])
+  for (const [verb, summary] of Object.entries(INSPECT_COMMANDS) as [keyof typeof INSPECT_COMMANDS, string][])
     add(verb, '<migration>', summary).action((name: string, flags: MigrationFlags, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/look.js')).look(context, { verb, name }, flags),
+        (await import('../work/look.js')).inspectMigration(context, { verb, name }, flags),
       ),
     );
   add('watch', '<migration>', 'watch a migration until it finishes').action(
     (name: string, flags: MigrationFlags, self: Command) =>
-      perform(self, async (context) => (await import('../work/watch.js')).watch(context, name, flags)),
+      perform(self, async (context) =>
+        (await import('../work/watch.js')).watchMigration(context, name, flags),
+      ),
   );
 }
 
-function addAgents(migration: Command, perform: Perform): void {
+function addAgentCommands(migration: Command, perform: CommandRunner): void {
   const agents = migration.command('agents').description('manage hub agents and their keys');
   const list = agents
     .command('list', { isDefault: true })
     .description('list hubs with their transports and trusted keys')
     .addOption(outputOption())
     .action((flags: MigrationFlags, self: Command) =>
-      perform(self, async (context) => (await import('../work/agents.js')).list(context, flags)),
+      perform(self, async (context) => (await import('../work/agents.js')).listHubAgents(context, flags)),
     );
   const key = agents
     .command('key')
     .description("print the global hub's ID and public keys, which are needed to install an agent")
     .addOption(outputOption())
     .action((flags: MigrationFlags, self: Command) =>
-      perform(self, async (context) => (await import('../work/agents.js')).key(context, flags)),
+      perform(self, async (context) =>
+        (await import('../work/agents.js')).printGlobalHubKeys(context, flags),
+      ),
     );
   const trust = agents
     .command('trust <hub>')
@@ -112,7 +121,9 @@ function addAgents(migration: Command, perform: Perform): void {
     .option('--key <key>', 'the "public" entry of Secret drover-hub-agent on that hub')
     .addOption(yesOption())
     .action((hub: string, flags: MigrationFlags & { key?: string }, self: Command) =>
-      perform(self, async (context) => (await import('../work/agents.js')).trust(context, hub, flags)),
+      perform(self, async (context) =>
+        (await import('../work/agents.js')).trustHubAgent(context, hub, flags),
+      ),
     );
   for (const command of [agents, list])
     addExamples(command, [['migration agents list', 'show which hubs can take part in a migration']]);

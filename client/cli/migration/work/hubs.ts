@@ -1,15 +1,15 @@
-import { openHubs } from '../../../../local/hubs/control.js';
-import { KNOBS } from '../../../../local/hubs/simulator/knobs.js';
+import { openSimulatedHubs } from '../../../../local/hubs/control.js';
+import { DELAY_SETTINGS } from '../../../../local/hubs/simulator/knobs.js';
 import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import type { MigrationFlags } from '../flags.js';
 import { safeTable } from '../render.js';
-import { show } from './look.js';
+import { printMigrationOutput } from './look.js';
 
 /** Implements `hubs get`. */
-export async function get(context: CommandContext, flags: MigrationFlags): Promise<number> {
-  const oracle = await (await openHubs(context.dataDir)).oracle();
+export async function getSimulatedHubs(context: CommandContext, flags: MigrationFlags): Promise<number> {
+  const oracle = await (await openSimulatedHubs(context.dataDir)).oracle();
   const names = Object.keys({ ...oracle.clusters, ...oracle.violations }).sort();
   const rows = names.map((name) => [
     name,
@@ -17,41 +17,47 @@ export async function get(context: CommandContext, flags: MigrationFlags): Promi
     oracle.knobs[name],
     oracle.violations[name],
   ]);
-  return show(context, flags, {
+  return printMigrationOutput(context, flags, {
     value: oracle,
     lines: safeTable(['CLUSTER', 'HUB', 'SETTINGS', 'VIOLATION'], rows),
   });
 }
 
 /** Implements `hubs add`. */
-export async function add(
+export async function addSimulatedClusters(
   { dataDir, terminal }: CommandContext,
   hub: string,
   clusters: string[],
 ): Promise<number> {
-  await (await openHubs(dataDir)).addClusters(hub, clusters);
+  await (await openSimulatedHubs(dataDir)).addClusters(hub, clusters);
   terminal.out(`${hub} manages ${clusters.join(', ')}`);
   return EXIT.ok;
 }
 
 /** Implements `hubs set`. */
-export async function set(context: CommandContext, name: string, knobs: string[]): Promise<number> {
-  if (knobs.length === 0)
-    return show(
+export async function setSimulatorDelays(
+  context: CommandContext,
+  name: string,
+  settings: string[],
+): Promise<number> {
+  if (settings.length === 0)
+    return printMigrationOutput(
       context,
       {},
       {
-        value: KNOBS,
-        lines: safeTable(['SETTING', 'DELAY (A DURATION OR "never") UNTIL'], Object.entries(KNOBS)),
+        value: DELAY_SETTINGS,
+        lines: safeTable(['SETTING', 'DELAY (A DURATION OR "never") UNTIL'], Object.entries(DELAY_SETTINGS)),
       },
     );
-  const hubs = await openHubs(context.dataDir);
+  const hubs = await openSimulatedHubs(context.dataDir);
   if (!hubs.names.includes(name) && !Object.hasOwn((await hubs.oracle()).clusters, name))
-    throw new CliError(`cluster or hub "${name}" not found`, { hints: [context.say('hubs get')] });
-  await hubs.setKnobs(
+    throw new CliError(`cluster or hub "${name}" not found`, { hints: [context.formatCommand('hubs get')] });
+  await hubs.setDelays(
     [name],
-    Object.fromEntries(knobs.map((knob) => knob.split('=')).map(([knob = '', value = '']) => [knob, value])),
+    Object.fromEntries(
+      settings.map((setting) => setting.split('=')).map(([setting = '', value = '']) => [setting, value]),
+    ),
   );
-  context.terminal.out(`${name}: ${knobs.join(' ')}`);
+  context.terminal.out(`${name}: ${settings.join(' ')}`);
   return EXIT.ok;
 }

@@ -4,13 +4,18 @@ import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { asList, printValue, withoutManagedFields } from '../../core/output.js';
 import { age } from '../../core/render/time.js';
-import { explain } from '../explain.js';
+import { explainMigration } from '../explain.js';
 import type { MigrationFlags } from '../flags.js';
 import { openGlobalHub } from '../global-hub.js';
-import { clusterLines, describeLines, explainLines, safeTable } from '../render.js';
+import {
+  renderClusterResults,
+  renderMigrationDetails,
+  renderMigrationExplanation,
+  safeTable,
+} from '../render.js';
 
 /** Prints the human-readable lines, or the value if an output format is set. */
-export async function show(
+export async function printMigrationOutput(
   { terminal }: CommandContext,
   { output }: MigrationFlags,
   { value, lines }: { value: unknown; lines: string[] },
@@ -21,7 +26,7 @@ export async function show(
 }
 
 /** Implements `migration get`. */
-export async function get(
+export async function getMigrations(
   context: CommandContext,
   name: string | undefined,
   flags: MigrationFlags,
@@ -40,26 +45,33 @@ export async function get(
     status?.phase ?? 'Pending',
     age(metadata.creationTimestamp, context.now()),
   ]);
-  return show(context, flags, {
+  return printMigrationOutput(context, flags, {
     value: name === undefined ? asList(items) : items[0],
     lines: safeTable(['NAME', 'FROM', 'TO', 'CLUSTERS', 'PHASE', 'AGE'], rows),
   });
 }
 
 /** Implements `migration describe`, `clusters` and `explain`. */
-export async function look(
+export async function inspectMigration(
   context: CommandContext,
   { verb, name }: { verb: 'describe' | 'clusters' | 'explain'; name: string },
   flags: MigrationFlags,
 ): Promise<number> {
   const hub = await openGlobalHub(context);
   const migration = withoutManagedFields(await hub.read(name));
-  const clusters = await hub.results(name, { mustBeWhole: verb === 'clusters' });
+  const clusters = await hub.results(name, { mustBeComplete: verb === 'clusters' });
   if (verb === 'explain')
-    return show(context, flags, { value: explain(migration), lines: explainLines(migration, clusters) });
-  if (verb === 'clusters') return show(context, flags, { value: clusters, lines: clusterLines(clusters) });
-  return show(context, flags, {
+    return printMigrationOutput(context, flags, {
+      value: explainMigration(migration),
+      lines: renderMigrationExplanation(migration, clusters),
+    });
+  if (verb === 'clusters')
+    return printMigrationOutput(context, flags, { value: clusters, lines: renderClusterResults(clusters) });
+  return printMigrationOutput(context, flags, {
     value: { migration, clusters },
-    lines: describeLines(migration, clusters, { style: context.terminal.outStyle, now: context.now() }),
+    lines: renderMigrationDetails(migration, clusters, {
+      style: context.terminal.outStyle,
+      now: context.now(),
+    }),
   });
 }

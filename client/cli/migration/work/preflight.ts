@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { printable } from '../../../../api/core/text.js';
 import { HUB_KINDS, type HubObject } from '../../../../api/migration/hub-kinds.js';
-import { linksOf } from '../../../../api/migration/hub-link.js';
-import { stageTimes } from '../../../../api/migration/validate.js';
-import { issueVoucher, specDigest } from '../../../../api/migration/voucher.js';
+import { readHubLinks } from '../../../../api/migration/hub-link.js';
+import { stageTimeouts } from '../../../../api/migration/validate.js';
+import { issueMigrationToken, digestMigrationSpec } from '../../../../api/migration/voucher.js';
 import { taskQueues } from '../../../../workflows/core/contract.js';
 import {
   MIGRATION_WORKFLOWS,
@@ -13,32 +13,32 @@ import {
 } from '../../../../workflows/migration/contract.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { openTemporalOf } from '../../core/temporal.js';
-import { specOf, type SpecFlags } from '../flags.js';
+import { openClusterTemporal } from '../../core/temporal.js';
+import { buildMigrationSpec, type MigrationSpecFlags } from '../flags.js';
 import { openGlobalHub } from '../global-hub.js';
-import { show } from './look.js';
+import { printMigrationOutput } from './look.js';
 
 const LAST_ATTEMPT_MS = 30_000;
 
 /** Implements `migration preflight`: runs the Validating stage with a signed token that does not permit any changes. */
-export async function preflight(
+export async function runMigrationPreflight(
   context: CommandContext,
   clusters: string[],
-  flags: SpecFlags,
+  flags: MigrationSpecFlags,
 ): Promise<number> {
   // Use a short default timeout, because the user is waiting.
-  const { spec } = specOf(clusters, { stageTimeout: '1m', ...flags });
+  const { spec } = buildMigrationSpec(clusters, { stageTimeout: '1m', ...flags });
   const { from, to } = spec;
   const hub = await openGlobalHub(context);
   const { id: cluster, signer } = await hub.identity();
-  const links = linksOf(
+  const links = readHubLinks(
     await Promise.all([from, to].map((name) => hub.kube.get<HubObject>({ ...HUB_KINDS.cluster, name }))),
   );
   const object = { namespace: hub.namespace, name: 'preflight', uid: randomUUID() };
   const workflowId = migrationWorkflowId(cluster, object, 1);
   const input: MigrationInput = {
     spec,
-    voucher: issueVoucher(
+    voucher: issueMigrationToken(
       signer,
       {
         ...object,
@@ -49,13 +49,13 @@ export async function preflight(
         operation: 'Preflight',
         from,
         to,
-        specDigest: specDigest(spec),
+        specDigest: digestMigrationSpec(spec),
       },
       hub.kube.now(),
     ),
-    times: { ...stageTimes(spec), lastAttemptMs: LAST_ATTEMPT_MS },
+    times: { ...stageTimeouts(spec), lastAttemptMs: LAST_ATTEMPT_MS },
   };
-  const temporal = await openTemporalOf(context, hub, {
+  const temporal = await openClusterTemporal(context, hub, {
     recordedNamespace: undefined,
     whose: 'the global hub',
   });
@@ -74,13 +74,13 @@ export async function preflight(
     })
     .finally(() => void temporal.close());
   const isReady = phase === 'Completed';
-  const doubts = warnings.filter(({ reason }) => reason !== 'ValidatingFailed');
+  const otherWarnings = warnings.filter(({ reason }) => reason !== 'ValidatingFailed');
   const lines = [
     `${isReady ? 'ready' : stages.Validating?.reason}: ${stages.Validating?.message}`,
-    ...doubts.map(({ message }) => `warning: ${message}`),
+    ...otherWarnings.map(({ message }) => `warning: ${message}`),
   ];
-  await show(context, flags, {
-    value: { ready: isReady, ...stages.Validating, warnings: doubts, clusters: results },
+  await printMigrationOutput(context, flags, {
+    value: { ready: isReady, ...stages.Validating, warnings: otherWarnings, clusters: results },
     lines: lines.map(printable),
   });
   return isReady ? EXIT.ok : EXIT.invalid;

@@ -8,12 +8,12 @@ import { EXIT } from '../../core/exit-codes.js';
 /**
  * Runs another Drover component in this terminal, and passes on the global options that the CLI has already consumed.
  */
-export async function runProgram(
+export async function spawnComponent(
   { options, environment }: CommandContext,
   name: string,
   args: string[],
 ): Promise<number> {
-  const taken = {
+  const consumed = {
     DROVER_KUBECONFIG: options.kubeconfig,
     DROVER_NAMESPACE: options.namespace,
     DROVER_ENCRYPTION_KEYS: options.encryptionKeys,
@@ -21,7 +21,7 @@ export async function runProgram(
   };
   const env = {
     ...environment.env,
-    ...Object.fromEntries(Object.entries(taken).filter(([, value]) => value !== undefined)),
+    ...Object.fromEntries(Object.entries(consumed).filter(([, value]) => value !== undefined)),
   };
   const child = spawn(process.execPath, [join(packageRoot(), 'dist', 'programs', `${name}.js`), ...args], {
     stdio: 'inherit',

@@ -1,22 +1,22 @@
 import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { MIGRATION, MIGRATION_ANNOTATIONS } from '../../../../api/migration/names.js';
-import { NOTHING_LEFT, whyIgnored } from '../../../../api/migration/requests.js';
-import { isEndPhase } from '../../../../api/migration/stages.js';
+import { NOTHING_LEFT, reasonToIgnoreRequest } from '../../../../api/migration/requests.js';
+import { isMigrationEndPhase } from '../../../../api/migration/stages.js';
 import { CliError } from '../../core/cli-error.js';
-import { confirmIntent } from '../../core/confirm.js';
+import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { withoutManagedFields } from '../../core/output.js';
 import type { MigrationFlags } from '../flags.js';
 import { openGlobalHub } from '../global-hub.js';
-import { show } from './look.js';
-import { exitCodeOf, follow } from './watch.js';
+import { printMigrationOutput } from './look.js';
+import { migrationExitCode, followMigration } from './watch.js';
 
 /**
  * Implements `migration cancel`, `rollback` and `clean`. The last two exit with 0 if nothing is left to do, regardless
  * of the phase.
  */
-export async function request(
+export async function requestMigrationAction(
   context: CommandContext,
   { verb, name }: { verb: 'cancel' | 'rollback' | 'clean'; name: string },
   flags: MigrationFlags,
@@ -24,31 +24,37 @@ export async function request(
   const hub = await openGlobalHub(context);
   const migration = withoutManagedFields(await hub.read(name));
   const phase = migration.status?.phase ?? 'Pending';
-  const tooLate = isEndPhase(phase) ? `it is already ${phase}` : undefined;
-  const objection = verb === 'cancel' ? tooLate : whyIgnored(verb, migration, await hub.results(name));
-  if (objection === NOTHING_LEFT)
-    return show(context, flags, { value: migration, lines: [`migration ${name}: ${NOTHING_LEFT}`] });
-  if (objection !== undefined) throw new CliError(`cannot ${verb} migration ${name}: ${objection}`);
+  const tooLate = isMigrationEndPhase(phase) ? `it is already ${phase}` : undefined;
+  const rejection =
+    verb === 'cancel' ? tooLate : reasonToIgnoreRequest(verb, migration, await hub.results(name));
+  if (rejection === NOTHING_LEFT)
+    return printMigrationOutput(context, flags, {
+      value: migration,
+      lines: [`migration ${name}: ${NOTHING_LEFT}`],
+    });
+  if (rejection !== undefined) throw new CliError(`cannot ${verb} migration ${name}: ${rejection}`);
 
   const facts = [
     ['migration', `${hub.namespace}/${name}`],
     ['phase', phase],
     ['request', verb],
   ] as const;
-  await confirmIntent(context.terminal, { question: 'Go ahead?', facts }, flags.yes === true);
+  await confirmAction(context.terminal, { question: 'Go ahead?', facts }, flags.yes === true);
   const annotations =
     verb === 'cancel' ? { [ANNOTATIONS.cancel]: 'true' } : { [MIGRATION_ANNOTATIONS.request]: verb };
-  const asked = await hub.kube.patch(
+  const patched = await hub.kube.patch(
     { ...MIGRATION, namespace: hub.namespace, name },
     { metadata: { uid: migration.metadata.uid, annotations } },
     { kind: 'merge' },
   );
   if (flags.watch !== true)
-    return show(context, flags, {
-      value: withoutManagedFields(asked),
+    return printMigrationOutput(context, flags, {
+      value: withoutManagedFields(patched),
       lines: [`requested ${verb} of migration ${name}`],
     });
-  const ended = await follow(context, { hub, name }, flags);
-  if (verb === 'cancel') return exitCodeOf(ended);
-  return whyIgnored(verb, ended, await hub.results(name)) === NOTHING_LEFT ? EXIT.ok : EXIT.runFailed;
+  const ended = await followMigration(context, { hub, name }, flags);
+  if (verb === 'cancel') return migrationExitCode(ended);
+  return reasonToIgnoreRequest(verb, ended, await hub.results(name)) === NOTHING_LEFT
+    ? EXIT.ok
+    : EXIT.runFailed;
 }

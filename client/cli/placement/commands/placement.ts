@@ -1,7 +1,7 @@
 import { Option, type Command } from 'commander';
-import { addExamples, outputOption, yesOption, type Perform } from '../../core/commands/shared.js';
-import type { ListOptions } from '../work/list.js';
-import type { MoveOptions, MoveVerb } from '../work/move.js';
+import { addExamples, outputOption, yesOption, type CommandRunner } from '../../core/commands/shared.js';
+import type { PlacementListOptions } from '../work/list.js';
+import type { PlacementMoveOptions, MoveVerb } from '../work/move.js';
 
 const NAME = ['<name>', 'name of the DRPlacementControl'] as const;
 const untilOption = (): Option =>
@@ -54,7 +54,7 @@ const MOVES: readonly {
 ];
 
 /** Adds `drover placement`, the commands for applications that a DRPlacementControl protects. */
-export function addPlacement(program: Command, perform: Perform): void {
+export function addPlacementCommands(program: Command, perform: CommandRunner): void {
   const placement = program
     .command('placement')
     .summary('fail over and relocate applications with their volumes')
@@ -62,26 +62,26 @@ export function addPlacement(program: Command, perform: Perform): void {
       'Manages applications that a DRPlacementControl protects. Every command that makes a change shows what will happen and asks for confirmation.',
     );
   placement.commandsGroup('Inspect:');
-  addLooking(placement, perform);
+  addInspectCommands(placement, perform);
   placement.commandsGroup('Move:');
-  for (const move of MOVES) addMove(placement, perform, move);
+  for (const move of MOVES) addMoveCommand(placement, perform, move);
   placement.commandsGroup('Troubleshoot:');
-  addHelping(placement, perform);
+  addRecoveryCommands(placement, perform);
   addExamples(placement, [
     ['placement list -A', 'show where each application runs and which are stuck'],
     ['placement failover shop west --watch', 'start shop on west'],
   ]);
 }
 
-function addLooking(placement: Command, perform: Perform): void {
+function addInspectCommands(placement: Command, perform: CommandRunner): void {
   const list = placement
     .command('list')
     .summary('list applications, their clusters and their last sync')
     .description('Lists DRPlacementControls with their cluster, their step and the age of their last sync.')
     .option('-A, --all-namespaces', 'list across all namespaces')
     .addOption(outputOption())
-    .action((options: ListOptions, self: Command) =>
-      perform(self, async (context) => (await import('../work/list.js')).list(context, options)),
+    .action((options: PlacementListOptions, self: Command) =>
+      perform(self, async (context) => (await import('../work/list.js')).listPlacements(context, options)),
     );
   addExamples(list, [['placement list -A', 'list every application on the hub']]);
   const describe = placement
@@ -92,9 +92,9 @@ function addLooking(placement: Command, perform: Perform): void {
     )
     .argument(...NAME)
     .addOption(outputOption())
-    .action((name: string, options: ListOptions, self: Command) =>
+    .action((name: string, options: PlacementListOptions, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/describe.js')).describe(context, name, options),
+        (await import('../work/describe.js')).describePlacement(context, name, options),
       ),
     );
   addExamples(describe, [['placement describe shop', 'show what it is waiting for']]);
@@ -106,17 +106,19 @@ function addLooking(placement: Command, perform: Perform): void {
     )
     .argument(...NAME)
     .addOption(untilOption())
-    .action((name: string, options: MoveOptions, self: Command) =>
-      perform(self, async (context) => (await import('../work/watch.js')).watch(context, name, options)),
+    .action((name: string, options: PlacementMoveOptions, self: Command) =>
+      perform(self, async (context) =>
+        (await import('../work/watch.js')).watchPlacement(context, name, options),
+      ),
     );
   addExamples(watch, [
     ['placement watch shop --until Completed', 'wait until the previous primary is cleaned up'],
   ]);
 }
 
-function addMove(
+function addMoveCommand(
   placement: Command,
-  perform: Perform,
+  perform: CommandRunner,
   { verb, summary, description, example }: (typeof MOVES)[number],
 ): void {
   const command = placement
@@ -133,17 +135,22 @@ function addMove(
     .action(() => {
       const [name = '', cluster = ''] = command.args;
       return perform(command, async (context) =>
-        (await import('../work/move.js')).move(context, { verb, name, cluster }, command.opts<MoveOptions>()),
+        (await import('../work/move.js')).movePlacement(
+          context,
+          { verb, name, cluster },
+          command.opts<PlacementMoveOptions>(),
+        ),
       );
     });
   addExamples(command, [[`placement ${verb} ${example[0]}`, example[1]]]);
 }
 
-function addHelping(placement: Command, perform: Perform): void {
-  const asking =
-    (verb: 'resolve' | 'abandon') => (name: string, text: string, options: MoveOptions, self: Command) =>
+function addRecoveryCommands(placement: Command, perform: CommandRunner): void {
+  const requestAction =
+    (verb: 'resolve' | 'abandon') =>
+    (name: string, text: string, options: PlacementMoveOptions, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/request.js')).request(context, { verb, name, text }, options),
+        (await import('../work/request.js')).sendPlacementRequest(context, { verb, name, text }, options),
       );
   const resolve = placement
     .command('resolve')
@@ -154,7 +161,7 @@ function addHelping(placement: Command, perform: Perform): void {
     .argument(...NAME)
     .argument('<what>', 'PLAN/STEP/retry, PLAN/STEP/skip, or adopt after Temporal was lost')
     .addOption(yesOption())
-    .action(asking('resolve'));
+    .action(requestAction('resolve'));
   addExamples(resolve, [['placement resolve shop 2/F3/skip', 'fail over without MaintenanceMode']]);
   const abandon = placement
     .command('abandon')
@@ -165,6 +172,6 @@ function addHelping(placement: Command, perform: Perform): void {
     .argument(...NAME)
     .argument('<cluster>', 'the cluster, or plan')
     .addOption(yesOption())
-    .action(asking('abandon'));
+    .action(requestAction('abandon'));
   addExamples(abandon, [['placement abandon shop east', 'east will not come back']]);
 }

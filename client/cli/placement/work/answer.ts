@@ -4,27 +4,29 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KubeError } from '../../../../kube/error.js';
-import type { Opened } from '../control.js';
+import type { LoadedDrpc } from '../control.js';
 
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 const POLL_MS = 300;
 
 /** `unknown` means that no response arrived in time, or that the user cannot read Events. */
-export type Answer = { kind: 'taken' | 'refused'; message: string } | { kind: 'unknown' };
+export type PlacementResponse = { kind: 'taken' | 'refused'; message: string } | { kind: 'unknown' };
 
-interface AnswerEvent {
+interface ResponseEvent {
   metadata: { name: string };
   reason?: string;
   message?: string;
 }
 
 /** Call this before sending the request. Returns a function that waits for the response. */
-export async function expectAnswer(opened: Opened): Promise<() => Promise<Answer>> {
-  const earlier = (await answersOf(opened))?.map(({ metadata }) => metadata.name);
+export async function expectPlacementResponse(loaded: LoadedDrpc): Promise<() => Promise<PlacementResponse>> {
+  const earlier = (await listResponseEvents(loaded))?.map(({ metadata }) => metadata.name);
   return async () => {
     if (earlier === undefined) return { kind: 'unknown' };
-    for (const end = Date.now() + PATIENCE_MS; Date.now() < end; await sleep(POLL_MS)) {
-      const event = (await answersOf(opened))?.find(({ metadata }) => !earlier.includes(metadata.name));
+    for (const end = Date.now() + TIMEOUT_MS; Date.now() < end; await sleep(POLL_MS)) {
+      const event = (await listResponseEvents(loaded))?.find(
+        ({ metadata }) => !earlier.includes(metadata.name),
+      );
       if (event !== undefined)
         return { kind: event.reason === 'DRPCResolved' ? 'taken' : 'refused', message: event.message ?? '' };
     }
@@ -32,9 +34,9 @@ export async function expectAnswer(opened: Opened): Promise<() => Promise<Answer
   };
 }
 
-async function answersOf({ hub, key, control }: Opened): Promise<AnswerEvent[] | undefined> {
+async function listResponseEvents({ hub, key, control }: LoadedDrpc): Promise<ResponseEvent[] | undefined> {
   try {
-    const { items } = await hub.kube.list<AnswerEvent>(
+    const { items } = await hub.kube.list<ResponseEvent>(
       { apiVersion: 'v1', kind: 'Event' },
       { namespace: key.namespace, fieldSelector: `involvedObject.uid=${control.metadata.uid ?? ''}` },
     );

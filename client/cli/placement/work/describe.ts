@@ -1,8 +1,8 @@
 import { errorMessage } from '../../../../api/core/errors.js';
-import { annotatedEpoch } from '../../../../api/core/epoch-annotation.js';
-import { conditionOf, homeOf } from '../../../../api/placement/control.js';
-import { moveOf, wordsOf } from '../../../../api/placement/move.js';
-import { planOf } from '../../../../api/placement/recorded-plan.js';
+import { parseEpochAnnotation } from '../../../../api/core/epoch-annotation.js';
+import { findRamenCondition, primaryClusterOf } from '../../../../api/placement/control.js';
+import { moveOf, describeMove } from '../../../../api/placement/move.js';
+import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
 import {
   PLACEMENT_PROGRESS_QUERY,
@@ -15,28 +15,28 @@ import { EXIT } from '../../core/exit-codes.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { printValue, withoutManagedFields } from '../../core/output.js';
 import { fieldLines, timeWithAge } from '../../core/render/fields.js';
-import { table } from '../../core/render/table.js';
+import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
-import { openTemporalOf } from '../../core/temporal.js';
-import { openControl, phaseOf, type Opened } from '../control.js';
+import { openClusterTemporal } from '../../core/temporal.js';
+import { loadDrpc, formatDrpcPhase, type LoadedDrpc } from '../control.js';
 
 const QUERY_MS = 10_000;
 
 /** Prints a DRPlacementControl. With `-o`, prints `{ object, progress }`. */
-export async function describe(
+export async function describePlacement(
   context: CommandContext,
   name: string,
   { output }: { output?: OutputFormat },
 ): Promise<number> {
   const { terminal } = context;
-  const opened = await openControl(context, name);
-  const { control } = opened;
+  const loaded = await loadDrpc(context, name);
+  const { control } = loaded;
   // Print the hub's state first, because Temporal may be slow or unavailable.
   if (output === undefined) for (const line of statusLines(context, control)) terminal.out(line);
-  const progress = await progressOf(context, opened).catch((error: unknown) => {
-    const why = [errorMessage(error), ...(error instanceof CliError ? error.hints : [])];
-    terminal.note(`cannot show steps and cluster states: ${why.join('; ')}`);
+  const progress = await queryProgress(context, loaded).catch((error: unknown) => {
+    const reasons = [errorMessage(error), ...(error instanceof CliError ? error.hints : [])];
+    terminal.note(`cannot show steps and cluster states: ${reasons.join('; ')}`);
     return undefined;
   });
   if (output !== undefined)
@@ -44,19 +44,19 @@ export async function describe(
   else
     for (const line of [
       ...progressLines(context, progress),
-      ...section(context, 'What to do', adviceOf(context, control)),
+      ...section(context, 'What to do', suggestNextSteps(context, control)),
     ])
       terminal.out(line);
   return EXIT.ok;
 }
 
-async function progressOf(
+async function queryProgress(
   context: CommandContext,
-  { hub, control }: Opened,
+  { hub, control }: LoadedDrpc,
 ): Promise<PlacementProgress | undefined> {
-  const epoch = annotatedEpoch(control.metadata);
+  const epoch = parseEpochAnnotation(control.metadata);
   if (epoch === undefined) return undefined;
-  const temporal = await openTemporalOf(context, hub, {
+  const temporal = await openClusterTemporal(context, hub, {
     recordedNamespace: undefined,
     whose: `placement "${control.metadata.name}"`,
   });
@@ -73,9 +73,9 @@ async function progressOf(
 const section = ({ terminal }: CommandContext, title: string, lines: readonly string[]): string[] =>
   lines.length === 0 ? [] : ['', terminal.outStyle.bold(title), ...lines.map((line) => `  ${line}`)];
 
-const rows = (cells: string[][]): string[] => {
+const tableLines = (cells: string[][]): string[] => {
   const [first, ...others] = cells.map((row) => row.map(oneLine));
-  return first === undefined ? [] : table(first, others);
+  return first === undefined ? [] : renderTextTable(first, others);
 };
 
 function statusLines(context: CommandContext, control: DRPlacementControl): string[] {
@@ -85,14 +85,14 @@ function statusLines(context: CommandContext, control: DRPlacementControl): stri
     [
       ['Application', `${metadata.namespace ?? ''}/${metadata.name}`],
       [
-        conditionOf(control, 'Available')?.status === 'False' ? 'Last ran on' : 'Runs on',
-        oneLine(homeOf(control) ?? 'no cluster yet'),
+        findRamenCondition(control, 'Available')?.status === 'False' ? 'Last ran on' : 'Runs on',
+        oneLine(primaryClusterOf(control) ?? 'no cluster yet'),
       ],
-      ['Requested', oneLine(wordsOf(moveOf(spec)))],
-      ['State', phaseOf(control)],
+      ['Requested', oneLine(describeMove(moveOf(spec)))],
+      ['State', formatDrpcPhase(control)],
       ['Last sync', timeWithAge(synced, age(synced, context.now()))],
       ['Policy', oneLine(`drpolicies.ramendr.openshift.io/${spec.drPolicyRef.name ?? ''}`)],
-      ['Workflow', oneLine(annotatedEpoch(metadata)?.workflowId ?? 'none yet')],
+      ['Workflow', oneLine(parseEpochAnnotation(metadata)?.workflowId ?? 'none yet')],
     ],
     context.terminal.outStyle,
   );
@@ -102,7 +102,7 @@ function statusLines(context: CommandContext, control: DRPlacementControl): stri
     one.reason,
     one.type === 'Stuck' ? '' : (one.message ?? ''),
   ]);
-  return [...fields, ...section(context, 'Conditions', rows(conditions))];
+  return [...fields, ...section(context, 'Conditions', tableLines(conditions))];
 }
 
 function progressLines(context: CommandContext, progress: PlacementProgress | undefined): string[] {
@@ -116,12 +116,12 @@ function progressLines(context: CommandContext, progress: PlacementProgress | un
     state ?? message ?? '',
   ]);
   return [
-    ...(plan === undefined ? [] : section(context, titleOf(plan), rows(stepsOf(plan, now)))),
-    ...section(context, 'Last cluster states', rows(answers)),
+    ...(plan === undefined ? [] : section(context, titleOf(plan), tableLines(stepRows(plan, now)))),
+    ...section(context, 'Last cluster states', tableLines(answers)),
     ...section(
       context,
       'Earlier plans',
-      rows(earlier.map((one) => [titleOf(one), `${age(one.endedAt, now)} ago`])),
+      tableLines(earlier.map((one) => [titleOf(one), `${age(one.endedAt, now)} ago`])),
     ),
   ];
 }
@@ -131,39 +131,39 @@ function titleOf({ plan, action, sequence, home, target, done }: PlanView): stri
   return `Plan ${plan}: ${what} ${home === target || what !== action ? 'on' : `from ${home} to`} ${target}, ${done ?? 'running'}`;
 }
 
-const stepsOf = ({ steps, endedAt }: PlanView, now: number): string[][] =>
+const stepRows = ({ steps, endedAt }: PlanView, now: number): string[][] =>
   steps.map(({ summary, startedAt }, index) => {
     const end = steps[index + 1]?.startedAt ?? endedAt;
     const seconds = ((end === undefined ? now : Date.parse(end)) - Date.parse(startedAt)) / 1000;
     return [summary, `${seconds.toFixed(1)}s`.padStart(7), end === undefined ? 'in progress' : ''];
   });
 
-function adviceOf({ say }: CommandContext, control: DRPlacementControl): string[] {
+function suggestNextSteps({ formatCommand }: CommandContext, control: DRPlacementControl): string[] {
   const { name } = control.metadata;
-  const stuck = conditionOf(control, 'Stuck');
-  if (annotatedEpoch(control.metadata) === undefined)
+  const stuck = findRamenCondition(control, 'Stuck');
+  if (parseEpochAnnotation(control.metadata) === undefined)
     return [
       "No workflow manages this placement. Check that the bridge runs with --systems placement, and that Ramen's hub operator is stopped.",
     ];
-  if (stuck?.status === 'True') return [withOwnFlags(oneLine(stuck.message ?? ''), say)];
+  if (stuck?.status === 'True') return [rewriteCommands(oneLine(stuck.message ?? ''), formatCommand)];
   if (control.status?.phase === 'Deleting')
     return [
-      `Nothing: it is deleted once both clusters have removed the protection. If a cluster is permanently lost: ${say(`placement abandon ${name} CLUSTER`)}`,
+      `Nothing: it is deleted once both clusters have removed the protection. If a cluster is permanently lost: ${formatCommand(`placement abandon ${name} CLUSTER`)}`,
     ];
-  const plan = planOf(control);
+  const plan = recordedPlanOf(control);
   const old = oneLine(plan?.clusters.find((cluster) => cluster !== plan.target) ?? 'CLUSTER');
   if (control.status?.progression === 'TestingFailover')
     return [
-      `End the test: ${say(`placement revert-test ${name}`)}`,
-      `Or keep its copy: ${say(`placement promote ${name}`)}`,
+      `End the test: ${formatCommand(`placement revert-test ${name}`)}`,
+      `Or keep its copy: ${formatCommand(`placement promote ${name}`)}`,
     ];
-  return conditionOf(control, 'Progressing')?.reason === 'WaitingForOldHome'
+  return findRamenCondition(control, 'Progressing')?.reason === 'WaitingForOldHome'
     ? [
-        `Nothing: ${old} is cleaned up when it returns. If it is permanently lost: ${say(`placement abandon ${name} ${old}`)}`,
+        `Nothing: ${old} is cleaned up when it returns. If it is permanently lost: ${formatCommand(`placement abandon ${name} ${old}`)}`,
       ]
     : [];
 }
 
 /** Rewrites the `drover` commands in a message as they must be typed on this machine. */
-const withOwnFlags = (message: string, say: CommandContext['say']): string =>
+const rewriteCommands = (message: string, say: CommandContext['formatCommand']): string =>
   message.replace(/`drover (placement [^`]+) -n [^`]+`/g, (_, command: string) => `\`${say(command)}\``);

@@ -1,11 +1,11 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { startLines } from './lines.js';
+import { startPlacementProgressPrinter } from './lines.js';
 
 it('prints the last observed state only for a long wait, and prints each line once [P10.4]', () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const printed: string[] = [];
-  const lines = startLines((text) => void printed.push(text), Date.now);
+  const lines = startPlacementProgressPrinter((text) => void printed.push(text), Date.now);
   lines.show('R4: waiting; last seen: syncing');
   vi.advanceTimersByTime(4000);
   lines.show('R5: waiting; last seen: state Primary');

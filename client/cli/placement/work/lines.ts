@@ -1,18 +1,21 @@
 /** Output of `placement watch`. Prints each step and wait once, plus the last observed state if a wait goes on. */
 
 /** Waits up to this long are normal, so the last observed state would only be noise. */
-const USUAL_MS = 5000;
+const QUIET_MS = 5000;
 const SEEN = '; last seen: ';
 
 /** Receives a placement's status messages as they arrive. */
-export interface Lines {
+export interface PlacementProgressPrinter {
   /** @param warn if set, the whole message is printed immediately in this style */
   show(message: string, warn?: (text: string) => string): void;
   stop(): void;
 }
 
 /** Starts a timer that runs until `stop` is called. */
-export function startLines(print: (text: string) => void, now: () => number): Lines {
+export function startPlacementProgressPrinter(
+  print: (text: string) => void,
+  now: () => number,
+): PlacementProgressPrinter {
   const shown = new Set<string>();
   let current = { what: '', seen: '', since: 0 };
   const once = (key: string, text: string): void => {
@@ -21,7 +24,7 @@ export function startLines(print: (text: string) => void, now: () => number): Li
   };
   const timer = setInterval(() => {
     const { what, seen, since } = current;
-    if (seen !== '' && now() - since >= USUAL_MS) once(`${what}${SEEN}${seen}`, `  last seen: ${seen}`);
+    if (seen !== '' && now() - since >= QUIET_MS) once(`${what}${SEEN}${seen}`, `  last seen: ${seen}`);
   }, 1000);
   return {
     show(message, warn) {

@@ -1,4 +1,4 @@
-import { conditionOf, homeOf } from '../../../../api/placement/control.js';
+import { findRamenCondition, primaryClusterOf } from '../../../../api/placement/control.js';
 import { DRPC } from '../../../../api/placement/names.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
 import type { CommandContext } from '../../core/context.js';
@@ -6,12 +6,12 @@ import { EXIT } from '../../core/exit-codes.js';
 import { listAll } from '../../core/list-all.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { asList, printValue, withoutManagedFields } from '../../core/output.js';
-import { table } from '../../core/render/table.js';
+import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
-import { explainNoHub, phaseOf } from '../control.js';
+import { rethrowMissingDrpcCrd, formatDrpcPhase } from '../control.js';
 
-export interface ListOptions {
+export interface PlacementListOptions {
   allNamespaces?: boolean;
   output?: OutputFormat;
 }
@@ -28,38 +28,38 @@ const HEADER = [
   'STUCK',
 ];
 
-export async function list(
+export async function listPlacements(
   context: CommandContext,
-  { allNamespaces = false, output }: ListOptions,
+  { allNamespaces = false, output }: PlacementListOptions,
 ): Promise<number> {
   const { terminal } = context;
   const { kube, namespace } = await context.openCluster();
   const controls = await listAll<DRPlacementControl>(kube, DRPC, allNamespaces ? undefined : namespace).catch(
-    explainNoHub,
+    rethrowMissingDrpcCrd,
   );
-  const shown = (cells: string[]): string[] => cells.slice(allNamespaces ? 0 : 1).map(oneLine);
+  const visibleCells = (cells: string[]): string[] => cells.slice(allNamespaces ? 0 : 1).map(oneLine);
   if (output !== undefined) await printValue(terminal, asList(controls.map(withoutManagedFields)), output);
   else if (controls.length === 0)
     terminal.note(
       `no DRPlacementControls in ${allNamespaces ? 'any namespace' : `namespace ${namespace}; -A lists all`}`,
     );
   else
-    for (const line of table(
-      shown(HEADER),
-      controls.map((control) => shown(rowOf(control, context.now()))),
+    for (const line of renderTextTable(
+      visibleCells(HEADER),
+      controls.map((control) => visibleCells(rowOf(control, context.now()))),
     ))
       terminal.out(line);
   return EXIT.ok;
 }
 
 function rowOf(control: DRPlacementControl, now: number): string[] {
-  const stuck = conditionOf(control, 'Stuck');
+  const stuck = findRamenCondition(control, 'Stuck');
   return [
     control.metadata.namespace ?? '',
     control.metadata.name,
-    homeOf(control) ?? '',
-    phaseOf(control),
-    ...['Available', 'PeerReady', 'Protected'].map((type) => conditionOf(control, type)?.status ?? ''),
+    primaryClusterOf(control) ?? '',
+    formatDrpcPhase(control),
+    ...['Available', 'PeerReady', 'Protected'].map((type) => findRamenCondition(control, type)?.status ?? ''),
     age(control.status?.lastGroupSyncTime, now),
     stuck?.status === 'True' ? stuck.reason : '',
   ];

@@ -1,77 +1,77 @@
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
-import { conditionOf } from '../../../../api/placement/control.js';
+import { findRamenCondition } from '../../../../api/placement/control.js';
 import { PLACEMENT_ANNOTATIONS } from '../../../../api/placement/names.js';
-import { planOf } from '../../../../api/placement/recorded-plan.js';
-import { parseRequest, type ReadRequest } from '../../../../api/placement/requests.js';
+import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
+import { parsePlacementRequest, type ParsedPlacementRequest } from '../../../../api/placement/requests.js';
 import { CliError, usageError } from '../../core/cli-error.js';
-import { confirmIntent } from '../../core/confirm.js';
+import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
-import { factsOf, openControl } from '../control.js';
-import { expectAnswer } from './answer.js';
+import { drpcConfirmationFacts, loadDrpc } from '../control.js';
+import { expectPlacementResponse } from './answer.js';
 
 /** `drover placement resolve` and `abandon`: writes the annotation of the same name and reports the outcome. */
-export async function request(
+export async function sendPlacementRequest(
   context: CommandContext,
-  asked: { verb: 'resolve' | 'abandon'; name: string; text: string },
+  args: { verb: 'resolve' | 'abandon'; name: string; text: string },
   options: { yes?: boolean },
 ): Promise<number> {
-  const { verb, name, text } = asked;
-  const read = parseRequest(asked);
-  if (read.verb === 'malformed') throw usageError(read.message);
-  const opened = await openControl(context, name);
-  const { control, hub, key } = opened;
-  const plan = planOf(control);
-  const hints = [context.say(`placement describe ${name}`)];
-  if (read.verb === 'abandon' && read.what !== 'plan' && plan?.clusters.includes(read.what) === false)
+  const { verb, name, text } = args;
+  const parsed = parsePlacementRequest(args);
+  if (parsed.verb === 'malformed') throw usageError(parsed.message);
+  const loaded = await loadDrpc(context, name);
+  const { control, hub, key } = loaded;
+  const plan = recordedPlanOf(control);
+  const hints = [context.formatCommand(`placement describe ${name}`)];
+  if (parsed.verb === 'abandon' && parsed.what !== 'plan' && plan?.clusters.includes(parsed.what) === false)
     throw new CliError(
-      `"${read.what}" is not a cluster of ${name}; its clusters are ${plan.clusters.join(' and ')}`,
+      `"${parsed.what}" is not a cluster of ${name}; its clusters are ${plan.clusters.join(' and ')}`,
       {
         hints,
       },
     );
-  if ('step' in read && conditionOf(control, 'Progressing')?.reason === 'Idle')
+  if ('step' in parsed && findRamenCondition(control, 'Progressing')?.reason === 'Idle')
     throw new CliError(`${name} is not waiting for anything`, { hints });
-  const facts = [...factsOf(opened), [verb, text] as const];
-  await confirmIntent(
+  const facts = [...drpcConfirmationFacts(loaded), [verb, text] as const];
+  await confirmAction(
     context.terminal,
-    { question: `Send this request to ${name}?`, facts, warnings: warningsOf(read) },
+    { question: `Send this request to ${name}?`, facts, warnings: warningsOf(parsed) },
     options.yes === true,
   );
   // Only the bridge handles `adopt`, because the workflow that could respond is lost.
-  const awaitAnswer = read.verb === 'adopt' ? undefined : await expectAnswer(opened);
+  const awaitResponse = parsed.verb === 'adopt' ? undefined : await expectPlacementResponse(loaded);
   await hub.kube.patch(
     key,
     { metadata: { annotations: { [PLACEMENT_ANNOTATIONS[verb]]: text } } },
     { kind: 'merge', fieldManager: FIELD_MANAGER },
   );
-  context.terminal.note(awaitAnswer === undefined ? 'sent' : 'sent; waiting for the response');
-  const answer = (await awaitAnswer?.()) ?? { kind: 'unknown' };
-  if (answer.kind === 'refused') throw new CliError(`refused: ${oneLine(answer.message)}`, { hints });
+  context.terminal.note(awaitResponse === undefined ? 'sent' : 'sent; waiting for the response');
+  const response = (await awaitResponse?.()) ?? { kind: 'unknown' };
+  if (response.kind === 'refused') throw new CliError(`refused: ${oneLine(response.message)}`, { hints });
   context.terminal.note(
-    answer.kind === 'taken'
-      ? `accepted; to watch it: ${context.say(`placement watch ${name}`)}`
+    response.kind === 'taken'
+      ? `accepted; to watch it: ${context.formatCommand(`placement watch ${name}`)}`
       : `the outcome is reported in an Event: kubectl events -n ${key.namespace} --for drpc/${name}`,
   );
   return EXIT.ok;
 }
 
-function warningsOf(read: Exclude<ReadRequest, { verb: 'malformed' }>): string[] {
-  switch (read.verb) {
+function warningsOf(parsed: Exclude<ParsedPlacementRequest, { verb: 'malformed' }>): string[] {
+  switch (parsed.verb) {
     case 'retry':
-      return read.step === 'pause'
+      return parsed.step === 'pause'
         ? ['if the spec requests a Failover, it starts now: writes since the last sync are lost']
         : [];
     case 'skip':
-      return [`if ${read.step} can be skipped, the plan continues without what that step is waiting for`];
+      return [`if ${parsed.step} can be skipped, the plan continues without what that step is waiting for`];
     case 'adopt':
       return ['a new workflow takes over; the one in the other Temporal can no longer write'];
     case 'abandon':
       return [
-        read.what === 'plan'
+        parsed.what === 'plan'
           ? 'the plan ends in its current state: the application may run on neither cluster, or on both'
-          : `if ${read.what} returns, the application may still run there`,
+          : `if ${parsed.what} returns, the application may still run there`,
       ];
   }
 }

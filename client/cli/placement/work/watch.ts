@@ -1,5 +1,5 @@
-import { conditionOf, homeOf } from '../../../../api/placement/control.js';
-import { moveOf, stateOf, type Until } from '../../../../api/placement/move.js';
+import { findRamenCondition, primaryClusterOf } from '../../../../api/placement/control.js';
+import { moveOf, moveStateOf, type MoveWaitCondition } from '../../../../api/placement/move.js';
 import { DRPC } from '../../../../api/placement/names.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
 import type { CommandContext } from '../../core/context.js';
@@ -7,31 +7,31 @@ import { EXIT } from '../../core/exit-codes.js';
 import { followObject } from '../../../shared/follow.js';
 import { onInterrupt } from '../../core/interrupt.js';
 import { oneLine } from '../../core/render/text.js';
-import { openControl, phaseOf, type Opened } from '../control.js';
-import { startLines } from './lines.js';
+import { loadDrpc, formatDrpcPhase, type LoadedDrpc } from '../control.js';
+import { startPlacementProgressPrinter } from './lines.js';
 
 /** Watches the move that a DRPlacementControl's spec requests. */
-export const watch = async (
+export const watchPlacement = async (
   context: CommandContext,
   name: string,
-  options: { until?: Until },
-): Promise<number> => watchOpened(context, await openControl(context, name), options);
+  options: { until?: MoveWaitCondition },
+): Promise<number> => watchLoadedDrpc(context, await loadDrpc(context, name), options);
 
 /** Prints a line for each step and each wait, and returns the exit code. */
-export async function watchOpened(
+export async function watchLoadedDrpc(
   context: CommandContext,
-  { hub, key, control }: Opened,
-  options: { until?: Until },
+  { hub, key, control }: LoadedDrpc,
+  options: { until?: MoveWaitCondition },
 ): Promise<number> {
   const { out, note, outStyle: style } = context.terminal;
   const move = moveOf(control.spec);
   const until = options.until ?? (move.action === 'Failover' ? 'Available' : 'Completed');
-  const began = context.now();
+  const startedAt = context.now();
   const interrupt = onInterrupt();
   const print = (text: string): void => {
-    out(`${style.dim(`${((context.now() - began) / 1000).toFixed(1)}s`.padStart(7))}  ${text}`);
+    out(`${style.dim(`${((context.now() - startedAt) / 1000).toFixed(1)}s`.padStart(7))}  ${text}`);
   };
-  const lines = startLines(print, context.now);
+  const lines = startPlacementProgressPrinter(print, context.now);
   try {
     for await (const event of followObject<DRPlacementControl>(
       hub.kube,
@@ -47,23 +47,25 @@ export async function watchOpened(
         continue;
       }
       const { object } = event;
-      const state = stateOf(object, move, until);
+      const state = moveStateOf(object, move, until);
       if (state.kind === 'failed') {
         out(`${style.sign('Failed')} ${state.reason}: ${oneLine(state.message)}`);
         return state.reason === 'WaitForUser' ? EXIT.waits : EXIT.runFailed;
       }
       if (state.kind === 'done') {
-        const where = move.dryRun ? `is being tested on ${move.cluster}` : `runs on ${homeOf(object) ?? ''}`;
-        print(`${style.sign('Succeeded')} ${key.name} ${oneLine(where)}: ${phaseOf(object)}`);
+        const where = move.dryRun
+          ? `is being tested on ${move.cluster}`
+          : `runs on ${primaryClusterOf(object) ?? ''}`;
+        print(`${style.sign('Succeeded')} ${key.name} ${oneLine(where)}: ${formatDrpcPhase(object)}`);
         return EXIT.ok;
       }
-      const isGate = ['F1', 'R1'].includes(conditionOf(object, 'Progressing')?.reason ?? '');
+      const isGate = ['F1', 'R1'].includes(findRamenCondition(object, 'Progressing')?.reason ?? '');
       lines.show(oneLine(state.message), state.isStuck || isGate ? style.warn : undefined);
     }
   } finally {
     lines.stop();
     interrupt.dispose();
   }
-  note(`stopped watching; the move continues: ${context.say(`placement watch ${key.name}`)}`);
+  note(`stopped watching; the move continues: ${context.formatCommand(`placement watch ${key.name}`)}`);
   return EXIT.interrupted;
 }

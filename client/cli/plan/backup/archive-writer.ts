@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import type { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { pack } from 'tar-stream';
-import { FORMAT, MANIFEST } from './manifest.js';
-import type { About, EntryRecord, Manifest } from './manifest.js';
+import { BACKUP_FORMAT_VERSION, BACKUP_MANIFEST_FILE } from './manifest.js';
+import type { BackupMetadata, BackupEntryRecord, BackupManifest } from './manifest.js';
 
 export interface ArchiveWriter {
   /**
@@ -13,9 +13,9 @@ export interface ArchiveWriter {
    * @param category the entry's directory, such as `drplans`
    * @throws any error of the stream, such as a full disk
    */
-  add(sort: string, objects: readonly unknown[]): Promise<void>;
+  add(category: string, objects: readonly unknown[]): Promise<void>;
   /** Adds the manifest and waits until everything is written. */
-  finish(about: About): Promise<{ manifest: Manifest; bytes: number; sha256: string }>;
+  finish(metadata: BackupMetadata): Promise<{ manifest: BackupManifest; bytes: number; sha256: string }>;
 }
 
 const MODE = 0o600;
@@ -31,14 +31,14 @@ export function createArchiveWriter(
   { time, keepOpen = false }: { time: Date; keepOpen?: boolean },
 ): ArchiveWriter {
   const tar = pack();
-  const whole = createHash('sha256');
-  const entries: EntryRecord[] = [];
+  const archiveHash = createHash('sha256');
+  const entries: BackupEntryRecord[] = [];
   const numbers = new Map<string, number>();
   let bytes = 0;
 
   async function* content(): AsyncGenerator<Buffer> {
     for await (const chunk of tar as unknown as AsyncIterable<Buffer>) {
-      whole.update(chunk);
+      archiveHash.update(chunk);
       bytes += chunk.length;
       yield chunk;
     }
@@ -48,7 +48,7 @@ export function createArchiveWriter(
   const failed = written.then(() => new Promise<never>(() => undefined));
   failed.catch(() => undefined);
 
-  const put = (name: string, data: Buffer): Promise<void> =>
+  const writeEntry = (name: string, data: Buffer): Promise<void> =>
     Promise.race([
       failed,
       new Promise<void>((resolve, reject) => {
@@ -60,21 +60,21 @@ export function createArchiveWriter(
     ]);
 
   return {
-    async add(sort, objects) {
-      const number = (numbers.get(sort) ?? 0) + 1;
-      numbers.set(sort, number);
-      const name = `${sort}/${String(number).padStart(6, '0')}.ndjson`;
+    async add(category, objects) {
+      const number = (numbers.get(category) ?? 0) + 1;
+      numbers.set(category, number);
+      const name = `${category}/${String(number).padStart(6, '0')}.ndjson`;
       const data = Buffer.from(objects.map((object) => `${JSON.stringify(object)}\n`).join(''));
       const sha256 = createHash('sha256').update(data).digest('hex');
-      await put(name, data);
+      await writeEntry(name, data);
       entries.push({ name, bytes: data.length, objects: objects.length, sha256 });
     },
-    async finish(about) {
-      const manifest: Manifest = { format: FORMAT, ...about, entries };
-      await put(MANIFEST, Buffer.from(`${JSON.stringify(manifest, null, 2)}\n`));
+    async finish(metadata) {
+      const manifest: BackupManifest = { format: BACKUP_FORMAT_VERSION, ...metadata, entries };
+      await writeEntry(BACKUP_MANIFEST_FILE, Buffer.from(`${JSON.stringify(manifest, null, 2)}\n`));
       tar.finalize();
       await written;
-      return { manifest, bytes, sha256: whole.digest('hex') };
+      return { manifest, bytes, sha256: archiveHash.digest('hex') };
     },
   };
 }

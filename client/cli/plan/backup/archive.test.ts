@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { extract, pack } from 'tar-stream';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { BrokenArchive, openArchive } from './archive.js';
+import { InvalidArchiveError, openArchive } from './archive.js';
 import { createArchiveWriter } from './archive-writer.js';
-import type { About } from './manifest.js';
+import type { BackupMetadata } from './manifest.js';
 
-const ABOUT: About = {
+const ABOUT: BackupMetadata = {
   drover: '1.2.3',
   takenAt: '2026-11-30T12:00:00.000Z',
   cluster: { uid: 'c0ffee00-0000-4000-8000-000000000000', id: 'c0ffee00' },
@@ -20,7 +20,7 @@ const ABOUT: About = {
   definitions: [],
   live: [],
 };
-const objectsOf = (sort: string, count: number) =>
+const buildObjects = (sort: string, count: number) =>
   Array.from({ length: count }, (_, at) => ({
     metadata: { name: `${sort}-${at}` },
     text: 'ä\n'.repeat(at * 40),
@@ -36,12 +36,12 @@ afterEach(() => rm(folder, { recursive: true, force: true }));
 
 async function write() {
   const archive = createArchiveWriter(createWriteStream(file, { mode: 0o600 }), { time: new Date(0) });
-  await archive.add('drplans', objectsOf('plan', 30));
-  await archive.add('drplanexecutions', objectsOf('first', 40));
-  await archive.add('drplanexecutions', objectsOf('second', 3));
+  await archive.add('drplans', buildObjects('plan', 30));
+  await archive.add('drplanexecutions', buildObjects('first', 40));
+  await archive.add('drplanexecutions', buildObjects('second', 3));
   return archive.finish(ABOUT);
 }
-const all = async (sort: string): Promise<unknown[]> => {
+const readObjects = async (sort: string): Promise<unknown[]> => {
   const archive = await openArchive(file);
   try {
     const found: unknown[] = [];
@@ -51,7 +51,7 @@ const all = async (sort: string): Promise<unknown[]> => {
     await archive.close();
   }
 };
-const opened = async () => {
+const openAndClose = async () => {
   const archive = await openArchive(file);
   await archive.close();
   return archive;
@@ -60,10 +60,13 @@ const opened = async () => {
 describe('an archive', () => {
   it('returns the written objects by type and in order', async () => {
     const written = await write();
-    expect(await all('drplans')).toEqual(objectsOf('plan', 30));
-    expect(await all('drplanexecutions')).toEqual([...objectsOf('first', 40), ...objectsOf('second', 3)]);
-    expect(await all('drworkflows')).toEqual([]);
-    const archive = await opened();
+    expect(await readObjects('drplans')).toEqual(buildObjects('plan', 30));
+    expect(await readObjects('drplanexecutions')).toEqual([
+      ...buildObjects('first', 40),
+      ...buildObjects('second', 3),
+    ]);
+    expect(await readObjects('drworkflows')).toEqual([]);
+    const archive = await openAndClose();
     expect(archive.manifest).toEqual({ format: 1, ...ABOUT, entries: written.manifest.entries });
     expect(archive.count('drplanexecutions')).toBe(43);
     const bytes = await readFile(file);
@@ -120,7 +123,7 @@ describe('an archive', () => {
     const read = async () => {
       for await (const _ of archive.objects('drplanexecutions'));
     };
-    await expect(read()).rejects.toThrow(BrokenArchive);
+    await expect(read()).rejects.toThrow(InvalidArchiveError);
     await archive.close();
   });
 
@@ -168,7 +171,7 @@ describe('an archive', () => {
     });
     const archive = createArchiveWriter(full, { time: new Date(0) });
     const fill = async () => {
-      for (let turn = 0; turn < 100; turn += 1) await archive.add('drplans', objectsOf('plan', 60));
+      for (let turn = 0; turn < 100; turn += 1) await archive.add('drplans', buildObjects('plan', 60));
       await archive.finish(ABOUT);
     };
     await expect(fill()).rejects.toThrow('no space left on device');

@@ -8,11 +8,11 @@ import type { KubeClient, KubeList, ListOptions } from '../../../../kube/client.
 import type { KubeObject } from '../../../../kube/object.js';
 import { listPages } from '../../../../kube/pages.js';
 import { withoutManagedFields } from '../../core/output.js';
-import { ENTRIES } from './manifest.js';
-import type { Manifest } from './manifest.js';
+import { BACKUP_CATEGORIES } from './manifest.js';
+import type { BackupManifest } from './manifest.js';
 
 /** The objects of one archive entry. */
-export interface Chunk {
+export interface BackupChunk {
   sort: string;
   objects: KubeObject[];
 }
@@ -26,52 +26,54 @@ export interface Chunk {
  * @param options.withSecrets whether to read prior state; the keyring is read elsewhere
  * @throws KubeError, with code 403 if a read permission is missing
  */
-export async function* collect(
+export async function* collectBackupObjects(
   kube: KubeClient,
   options: { kinds: readonly KindDescriptor[]; namespace: string; withSecrets: boolean },
-): AsyncGenerator<Chunk> {
+): AsyncGenerator<BackupChunk> {
   for (const { group, version, kind, plural } of [...options.kinds].reverse())
-    yield* pagesOf(kube, plural, { apiVersion: `${group}/${version}`, kind });
+    yield* listChunks(kube, plural, { apiVersion: `${group}/${version}`, kind });
   const revisions = { apiVersion: 'apps/v1', kind: 'ControllerRevision' };
-  yield* pagesOf(kube, ENTRIES.snapshots, revisions, { labelSelector: LABELS.snapshot });
+  yield* listChunks(kube, BACKUP_CATEGORIES.snapshots, revisions, { labelSelector: LABELS.snapshot });
   const claim = await kube.get<KubeObject>({
     apiVersion: 'v1',
     kind: 'ConfigMap',
     namespace: options.namespace,
     name: CLAIM_CONFIG_MAP,
   });
-  if (claim !== undefined) yield { sort: ENTRIES.claim, objects: [withoutManagedFields(claim)] };
+  if (claim !== undefined) yield { sort: BACKUP_CATEGORIES.claim, objects: [withoutManagedFields(claim)] };
   if (!options.withSecrets) return;
   const secrets = { apiVersion: 'v1', kind: 'Secret' };
-  yield* pagesOf(kube, ENTRIES.priorState, secrets, { fieldSelector: `type=${PRIOR_STATE_TYPE}` });
+  yield* listChunks(kube, BACKUP_CATEGORIES.priorState, secrets, {
+    fieldSelector: `type=${PRIOR_STATE_TYPE}`,
+  });
 }
 
-async function* pagesOf(
+async function* listChunks(
   kube: KubeClient,
-  sort: string,
+  category: string,
   type: { apiVersion: string; kind: string },
   selection: Pick<ListOptions, 'labelSelector' | 'fieldSelector'> = {},
-): AsyncGenerator<Chunk> {
+): AsyncGenerator<BackupChunk> {
   const pages: AsyncGenerator<KubeList<KubeObject>> = listPages(kube, type, selection);
   for await (const { items } of pages) {
     // Terminating objects must not come back in a restore.
     const objects = items
       .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
       .map((item) => withoutManagedFields({ ...type, ...item }));
-    if (objects.length > 0) yield { sort, objects };
+    if (objects.length > 0) yield { sort: category, objects };
   }
 }
 
 /** Information about the runs in a backup, for its manifest. */
-export interface RunsSeen {
-  live: Manifest['live'];
+export interface BackupRunSummary {
+  live: BackupManifest['live'];
   namespaceIds: Set<string>;
   /** The Temporal namespace in the most recently read status. */
   namespace: string | undefined;
 }
 
 /** Adds the executions in a chunk to the summary. */
-export function noteRuns(seen: RunsSeen, { objects }: Chunk): void {
+export function recordBackupRuns(seen: BackupRunSummary, { objects }: BackupChunk): void {
   for (const object of objects) {
     if (object.apiVersion !== API_VERSION || object.kind !== 'DRPlanExecution') continue;
     const { metadata, status } = object as unknown as DRPlanExecution;
@@ -85,10 +87,10 @@ export function noteRuns(seen: RunsSeen, { objects }: Chunk): void {
 }
 
 /** Returns the Drover CRDs that are installed in a cluster, with their served versions. */
-export async function readDefinitions(
+export async function readInstalledCrdVersions(
   kube: KubeClient,
   kinds: readonly KindDescriptor[],
-): Promise<Manifest['definitions']> {
+): Promise<BackupManifest['definitions']> {
   const found = await Promise.all(
     kinds.map(({ plural, group }) =>
       kube.get<KubeObject & { spec?: { versions?: { name: string; served: boolean }[] } }>({

@@ -2,11 +2,11 @@
 import { z } from 'zod';
 
 /** The format version that this CLI writes, and the newest that it reads. */
-export const FORMAT = 1;
-export const MANIFEST = 'manifest.json';
+export const BACKUP_FORMAT_VERSION = 1;
+export const BACKUP_MANIFEST_FILE = 'manifest.json';
 
 /** Archive directories for objects that are not Drover custom resources. */
-export const ENTRIES = {
+export const BACKUP_CATEGORIES = {
   snapshots: 'snapshots',
   priorState: 'prior-state',
   claim: 'claim',
@@ -20,10 +20,10 @@ const entrySchema = z.object({
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
 });
 /** One archive entry: objects of one category, one JSON line each. */
-export type EntryRecord = z.infer<typeof entrySchema>;
+export type BackupEntryRecord = z.infer<typeof entrySchema>;
 
 const manifestSchema = z.object({
-  format: z.literal(FORMAT),
+  format: z.literal(BACKUP_FORMAT_VERSION),
   /** The Drover version that wrote the archive. */
   drover: z.string(),
   takenAt: z.string(),
@@ -48,31 +48,33 @@ const manifestSchema = z.object({
   live: z.array(z.object({ execution: z.string(), phase: z.string(), workflowId: z.string().nullable() })),
   entries: z.array(entrySchema),
 });
-export type Manifest = z.infer<typeof manifestSchema>;
+export type BackupManifest = z.infer<typeof manifestSchema>;
 
 /** The manifest fields that the caller supplies. The archive writer adds the rest. */
-export type About = Omit<Manifest, 'entries' | 'format'>;
+export type BackupMetadata = Omit<BackupManifest, 'entries' | 'format'>;
 
 /**
  * Parses and validates a manifest.
  *
  * @throws Error whose message completes "FILE is not a usable backup: …"
  */
-export function readManifest(text: string): Manifest {
+export function parseBackupManifest(text: string): BackupManifest {
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
-    throw new Error(`its ${MANIFEST} is not valid JSON`);
+    throw new Error(`its ${BACKUP_MANIFEST_FILE} is not valid JSON`);
   }
   const format = (value as { format?: unknown } | null)?.format;
-  if (typeof format === 'number' && format > FORMAT) {
+  if (typeof format === 'number' && format > BACKUP_FORMAT_VERSION) {
     throw new Error(
-      `it has format ${format}, but this version reads only up to format ${FORMAT}; use the drover version that wrote it, or a newer one`,
+      `it has format ${format}, but this version reads only up to format ${BACKUP_FORMAT_VERSION}; use the drover version that wrote it, or a newer one`,
     );
   }
   const read = manifestSchema.safeParse(value);
   if (read.success) return read.data;
   const [issue] = read.error.issues;
-  throw new Error(`its ${MANIFEST} is invalid: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`);
+  throw new Error(
+    `its ${BACKUP_MANIFEST_FILE} is invalid: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`,
+  );
 }

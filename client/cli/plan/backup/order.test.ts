@@ -12,10 +12,10 @@ import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
 import { openArchive } from './archive.js';
 import type { Archive } from './archive.js';
 import { createArchiveWriter } from './archive-writer.js';
-import { collect, noteRuns } from './collect.js';
-import type { RunsSeen } from './collect.js';
+import { collectBackupObjects, recordBackupRuns } from './collect.js';
+import type { BackupRunSummary } from './collect.js';
 import { restoreObjects } from './restore-objects.js';
-import type { Restored } from './restore-objects.js';
+import type { RestoreCounts } from './restore-objects.js';
 
 const uid = (digit: number, world = 'a'): string =>
   `${String(digit).repeat(8)}-000${world}-4000-8000-000000000000`;
@@ -32,7 +32,7 @@ const owner = (digit: number) => ({
   name: 'outer',
   uid: uid(digit),
 });
-const ran = (digit: number, phase: string) => ({
+const runStatus = (digit: number, phase: string) => ({
   phase,
   temporal: {
     workflowId: `dr/c0ffee00/shop/x/${uid(digit).slice(0, 8)}`,
@@ -56,10 +56,12 @@ const BEFORE: KubeObject[] = [
       executionHistory: [{ name: 'outer', uid: uid(4), phase: 'Succeeded', operationType: 'Execute' }],
     },
   }),
-  dr('DRPlanExecution', meta('inner', 3, { ownerReferences: [owner(4)] }), { status: ran(3, 'Succeeded') }),
-  dr('DRPlanExecution', meta('live', 5), { status: ran(5, 'Running') }),
+  dr('DRPlanExecution', meta('inner', 3, { ownerReferences: [owner(4)] }), {
+    status: runStatus(3, 'Succeeded'),
+  }),
+  dr('DRPlanExecution', meta('live', 5), { status: runStatus(5, 'Running') }),
   dr('DRPlanExecution', meta('outer', 4), {
-    status: { ...ran(4, 'Succeeded'), outputs: { planExecutionRef: { name: 'inner', uid: uid(3) } } },
+    status: { ...runStatus(4, 'Succeeded'), outputs: { planExecutionRef: { name: 'inner', uid: uid(3) } } },
   }),
   { apiVersion: 'apps/v1', kind: 'ControllerRevision', metadata: meta('move-1', 6), data: { total: 1 } },
   {
@@ -87,7 +89,7 @@ const keyText = ({
 }): string => `${kind ?? ''} ${namespace}/${name}`;
 
 /** A fake API server that stores objects and records requests. */
-function cluster(objects: KubeObject[]) {
+function createFakeCluster(objects: KubeObject[]) {
   const stored = new Map(
     objects.map((object) => [keyText({ ...object.metadata, kind: object.kind ?? '' }), object]),
   );
@@ -131,17 +133,17 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-async function take(): Promise<{ asked: string[]; seen: RunsSeen; file: string }> {
-  const { kube, asked } = cluster(BEFORE);
+async function takeBackup(): Promise<{ asked: string[]; seen: BackupRunSummary; file: string }> {
+  const { kube, asked } = createFakeCluster(BEFORE);
   const file = join(folder, 'backup.tar');
   const writer = createArchiveWriter(createWriteStream(file), { time: new Date(0) });
-  const seen: RunsSeen = { live: [], namespaceIds: new Set(), namespace: undefined };
-  for await (const chunk of collect(kube, {
+  const seen: BackupRunSummary = { live: [], namespaceIds: new Set(), namespace: undefined };
+  for await (const chunk of collectBackupObjects(kube, {
     kinds: DR_KINDS,
     namespace: 'drover-system',
     withSecrets: true,
   })) {
-    noteRuns(seen, chunk);
+    recordBackupRuns(seen, chunk);
     await writer.add(chunk.sort, chunk.objects);
   }
   await writer.finish({
@@ -159,15 +161,15 @@ async function take(): Promise<{ asked: string[]; seen: RunsSeen; file: string }
 
 async function restoreInto(
   archive: Archive,
-  { kube }: Pick<ReturnType<typeof cluster>, 'kube'>,
-): Promise<Restored[]> {
+  { kube }: Pick<ReturnType<typeof createFakeCluster>, 'kube'>,
+): Promise<RestoreCounts[]> {
   const kinds = [...DR_KINDS].sort((a, b) => a.scope.localeCompare(b.scope));
   return restoreObjects({ kube, archive, kinds, now: () => new Date(0), onProgress: () => undefined });
 }
 
 describe('a backup', () => {
   it('reads executions before their plans, and the objects that executions refer to last', async () => {
-    const { asked, seen } = await take();
+    const { asked, seen } = await takeBackup();
     expect(asked).toEqual([
       'list DRPolicy',
       'list DRPlanExecution',
@@ -186,9 +188,9 @@ describe('a backup', () => {
 
 describe('a restore', () => {
   it('creates snapshots, policies, workflows, plans, executions, prior state and plan history, in this order', async () => {
-    const { file } = await take();
+    const { file } = await takeBackup();
     const archive = await openArchive(file);
-    const target = cluster([]);
+    const target = createFakeCluster([]);
     const done = await restoreInto(archive, target);
     expect(target.asked).toEqual([
       'create ControllerRevision shop/move-1',
@@ -221,14 +223,14 @@ describe('a restore', () => {
   });
 
   it('can be interrupted at any step, and the next one completes it without changing restored objects', async () => {
-    const { file } = await take();
+    const { file } = await takeBackup();
     const archive = await openArchive(file);
-    const whole = cluster([]);
+    const whole = createFakeCluster([]);
     await restoreInto(archive, whole);
     const steps = whole.asked.length;
     for (let cut = 0; cut <= steps; cut += 1) {
-      const target = cluster([]);
-      const dying = {
+      const target = createFakeCluster([]);
+      const failing = {
         ...target.kube,
         create: async (object: KubeObject) => {
           if (target.asked.length >= cut) throw new Error('cut');
@@ -239,7 +241,7 @@ describe('a restore', () => {
           return target.kube.patch(...call);
         },
       } as unknown as KubeClient;
-      const first = restoreInto(archive, { kube: dying });
+      const first = restoreInto(archive, { kube: failing });
       if (cut < steps) await expect(first).rejects.toThrow('cut');
       else await first;
       await restoreInto(archive, target);

@@ -1,7 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION, FINALIZERS } from '../../../../api/core/group.js';
 import type { DRPlanExecution, DRPlanStatus } from '../../../../api/plan/types.js';
-import { copyOf, lacksStatus, planStatusOf, stampOf, statusOf, withNewUids } from './restorable.js';
+import {
+  buildRestoredExecution,
+  needsArchivedStatus,
+  buildRestoredPlanStatus,
+  resolveRestoreStamp,
+  getRestorableStatus,
+  withNewUids,
+} from './restorable.js';
 
 const OLD = '11111111-0000-4000-8000-000000000000';
 const NEW = '22222222-0000-4000-8000-000000000000';
@@ -33,7 +40,7 @@ const ranAs = (uid: string) => ({
 
 describe('a copy of an execution', () => {
   it("records the original's UID, and has no finalizer or status [S5.60]", () => {
-    expect(copyOf(execution({}, ranAs(OLD)), new Map())).toEqual({
+    expect(buildRestoredExecution(execution({}, ranAs(OLD)), new Map())).toEqual({
       apiVersion: API_VERSION,
       kind: 'DRPlanExecution',
       metadata: {
@@ -49,26 +56,28 @@ describe('a copy of an execution', () => {
   it('waits for the copy of its owner, and is owned by that copy', () => {
     const owner = { apiVersion: API_VERSION, kind: 'DRPlanExecution', name: 'outer' };
     const nested = execution({ uid: 'n', ownerReferences: [{ ...owner, uid: OLD }] });
-    expect(copyOf(nested, new Map())).toBeUndefined();
-    expect(copyOf(nested, uids)?.metadata.ownerReferences).toEqual([{ ...owner, uid: NEW }]);
+    expect(buildRestoredExecution(nested, new Map())).toBeUndefined();
+    expect(buildRestoredExecution(nested, uids)?.metadata.ownerReferences).toEqual([{ ...owner, uid: NEW }]);
   });
 
   it('keeps the UID of the execution that ran, even if it is a copy of a copy [S5.60]', () => {
     const again = execution({ uid: NEW, annotations: { [ANNOTATIONS.stamp]: OLD } }, ranAs(OLD));
-    expect(stampOf(again)).toBe(OLD);
+    expect(resolveRestoreStamp(again)).toBe(OLD);
     // A stamp that the recorded run does not confirm is untrusted.
-    expect(stampOf(execution({ annotations: { [ANNOTATIONS.stamp]: NEW } }, ranAs(OLD)))).toBe(OLD);
+    expect(resolveRestoreStamp(execution({ annotations: { [ANNOTATIONS.stamp]: NEW } }, ranAs(OLD)))).toBe(
+      OLD,
+    );
   });
 
   it('gets the status of the original run, only once', () => {
-    expect(statusOf(execution())).toBeUndefined();
-    expect(statusOf(execution({}, { phase: 'Pending' }))).toBeUndefined();
-    expect(statusOf(execution({}, { phase: 'Failed', reason: 'PlanBusy' }))).toBeDefined();
-    expect(statusOf(execution({}, { ...ranAs(OLD), phase: 'Running' }))).toBeDefined();
-    expect(lacksStatus(undefined)).toBe(true);
-    expect(lacksStatus({ phase: 'Failed', reason: 'RestoredCopy' })).toBe(true);
-    expect(lacksStatus({ ...ranAs(OLD), phase: 'Failed', reason: 'RestoredCopy' })).toBe(false);
-    expect(lacksStatus({ phase: 'Failed', reason: 'PlanBusy' })).toBe(false);
+    expect(getRestorableStatus(execution())).toBeUndefined();
+    expect(getRestorableStatus(execution({}, { phase: 'Pending' }))).toBeUndefined();
+    expect(getRestorableStatus(execution({}, { phase: 'Failed', reason: 'PlanBusy' }))).toBeDefined();
+    expect(getRestorableStatus(execution({}, { ...ranAs(OLD), phase: 'Running' }))).toBeDefined();
+    expect(needsArchivedStatus(undefined)).toBe(true);
+    expect(needsArchivedStatus({ phase: 'Failed', reason: 'RestoredCopy' })).toBe(true);
+    expect(needsArchivedStatus({ ...ranAs(OLD), phase: 'Failed', reason: 'RestoredCopy' })).toBe(false);
+    expect(needsArchivedStatus({ phase: 'Failed', reason: 'PlanBusy' })).toBe(false);
   });
 });
 
@@ -111,7 +120,7 @@ describe('the status of a restored plan', () => {
 
   it('keeps the history, releases the lock and marks active runs as failed', () => {
     const current = { phase: 'Ready', observedGeneration: 1, conditions: [condition('Ready', 'False')] };
-    expect(planStatusOf(current as DRPlanStatus, archived, { uids, takenAt })).toEqual({
+    expect(buildRestoredPlanStatus(current as DRPlanStatus, archived, { uids, takenAt })).toEqual({
       phase: 'Executed',
       observedGeneration: 1,
       conditions: [condition('Ready', 'False'), condition('Executed', 'True')],
@@ -133,8 +142,8 @@ describe('the status of a restored plan', () => {
 
   it('leaves the phase to the bridge if the plan is now Invalid or was not executed', () => {
     const invalid = { phase: 'Invalid' } as DRPlanStatus;
-    expect(planStatusOf(invalid, archived, { uids, takenAt }).phase).toBe('Invalid');
+    expect(buildRestoredPlanStatus(invalid, archived, { uids, takenAt }).phase).toBe('Invalid');
     const ready = { ...archived, phase: 'Ready', conditions: [] } as DRPlanStatus;
-    expect(planStatusOf(undefined, ready, { uids, takenAt })).not.toHaveProperty('phase');
+    expect(buildRestoredPlanStatus(undefined, ready, { uids, takenAt })).not.toHaveProperty('phase');
   });
 });

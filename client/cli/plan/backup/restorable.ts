@@ -5,10 +5,10 @@ import type { DRPlanExecution, DRPlanStatus } from '../../../../api/plan/types.j
 import type { KubeMeta, KubeObject } from '../../../../kube/object.js';
 
 /** Maps the archived UID of an execution to its UID in the target cluster. */
-export type Uids = ReadonlyMap<string, string>;
+export type RestoredUidMap = ReadonlyMap<string, string>;
 
 /** Returns the user-authored part of an object, without its status and server-set metadata. */
-export function recreatable(object: KubeObject, owners?: KubeMeta['ownerReferences']): KubeObject {
+export function stripServerFields(object: KubeObject, owners?: KubeMeta['ownerReferences']): KubeObject {
   const { status: _, ...body } = object;
   const { name, namespace, labels, annotations } = object.metadata;
   return {
@@ -30,12 +30,12 @@ const RUN_ID_DIGITS = 8;
  * Returns the stamp for a restored execution: the UID of the execution that actually ran (S5.60). An execution that was
  * restored before keeps its stamp.
  */
-export function stampOf({ metadata, status }: DRPlanExecution): string {
+export function resolveRestoreStamp({ metadata, status }: DRPlanExecution): string {
   const stamp = metadata.annotations?.[ANNOTATIONS.stamp];
-  const isOfRun =
+  const matchesRun =
     stamp !== undefined &&
     status?.temporal?.workflowId.endsWith(`/${stamp.slice(0, RUN_ID_DIGITS)}`) === true;
-  return isOfRun ? stamp : (metadata.uid ?? '');
+  return matchesRun ? stamp : (metadata.uid ?? '');
 }
 
 /**
@@ -43,16 +43,16 @@ export function stampOf({ metadata, status }: DRPlanExecution): string {
  * restored yet. Other owners are dropped: they are not restored, so the garbage collector would delete the object as an
  * orphan.
  */
-export function newOwnersOf(
+export function remapOwnerReferences(
   { ownerReferences = [] }: Pick<KubeMeta, 'ownerReferences'>,
-  uids: Uids,
+  uids: RestoredUidMap,
 ): NonNullable<KubeMeta['ownerReferences']> | undefined {
-  const ours = ownerReferences.filter(({ kind }) => kind === 'DRPlanExecution');
-  const owners = ours.flatMap((owner) => {
+  const executionOwners = ownerReferences.filter(({ kind }) => kind === 'DRPlanExecution');
+  const owners = executionOwners.flatMap((owner) => {
     const uid = uids.get(owner.uid);
     return uid === undefined ? [] : [{ ...owner, uid }];
   });
-  return owners.length === ours.length ? owners : undefined;
+  return owners.length === executionOwners.length ? owners : undefined;
 }
 
 /**
@@ -62,18 +62,24 @@ export function newOwnersOf(
  * @param uids new UIDs of the executions that own it
  * @returns undefined if an owner is not restored yet
  */
-export function copyOf(execution: DRPlanExecution, uids: Uids): KubeObject | undefined {
+export function buildRestoredExecution(
+  execution: DRPlanExecution,
+  uids: RestoredUidMap,
+): KubeObject | undefined {
   const { annotations = {} } = execution.metadata;
-  const owners = newOwnersOf(execution.metadata, uids);
+  const owners = remapOwnerReferences(execution.metadata, uids);
   if (owners === undefined) return undefined;
   const { [ANNOTATIONS.heldFor]: _, ...kept } = annotations;
   const object = execution as unknown as KubeObject;
-  const marked = { ...object.metadata, annotations: { ...kept, [ANNOTATIONS.stamp]: stampOf(execution) } };
-  return recreatable({ ...object, metadata: marked }, owners);
+  const marked = {
+    ...object.metadata,
+    annotations: { ...kept, [ANNOTATIONS.stamp]: resolveRestoreStamp(execution) },
+  };
+  return stripServerFields({ ...object, metadata: marked }, owners);
 }
 
 /** Replaces archived execution UIDs with the new ones, recursively. */
-export function withNewUids<T>(value: T, uids: Uids): T {
+export function withNewUids<T>(value: T, uids: RestoredUidMap): T {
   if (Array.isArray(value)) return value.map((item: unknown) => withNewUids(item, uids)) as T;
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(
@@ -94,10 +100,10 @@ const EXECUTED = 'Executed';
  * executed. The plan is left unlocked. A run that was in progress during the backup does not run here, so its history
  * entry is marked Failed.
  */
-export function planStatusOf(
+export function buildRestoredPlanStatus(
   current: DRPlanStatus | undefined,
   archived: DRPlanStatus,
-  { uids, takenAt }: { uids: Uids; takenAt: string },
+  { uids, takenAt }: { uids: RestoredUidMap; takenAt: string },
 ): DRPlanStatus {
   const { executedBy, executionHistory, lastExecutionRef, lastExecutionTime } = withNewUids(archived, uids);
   const executed = archived.conditions?.find(({ type }) => type === EXECUTED);
@@ -111,8 +117,8 @@ export function planStatusOf(
     ...(lastExecutionRef !== undefined && { lastExecutionRef }),
     ...(lastExecutionTime !== undefined && { lastExecutionTime }),
     ...(executionHistory !== undefined && {
-      executionHistory: executionHistory.map((row) =>
-        isTerminalExecution(row.phase) ? row : { ...row, phase: 'Failed', completionTime: takenAt },
+      executionHistory: executionHistory.map((record) =>
+        isTerminalExecution(record.phase) ? record : { ...record, phase: 'Failed', completionTime: takenAt },
       ),
     }),
     ...(conditions.length > 0 && { conditions }),
@@ -122,9 +128,9 @@ export function planStatusOf(
 }
 
 /** Returns the status to write to a restored copy, or undefined if the archived execution never started. */
-export const statusOf = ({ status }: DRPlanExecution): DRPlanExecution['status'] =>
+export const getRestorableStatus = ({ status }: DRPlanExecution): DRPlanExecution['status'] =>
   isTerminalExecution(status?.phase) || status?.temporal !== undefined ? status : undefined;
 
 /** Reports whether a copy still needs its archived status. A bridge may already have finished it as `RestoredCopy`. */
-export const lacksStatus = (current: DRPlanExecution['status']): boolean =>
+export const needsArchivedStatus = (current: DRPlanExecution['status']): boolean =>
   (current?.phase ?? '') === '' || (current?.reason === 'RestoredCopy' && current.temporal === undefined);

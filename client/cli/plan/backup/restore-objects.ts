@@ -21,21 +21,21 @@ import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { CliError } from '../../core/cli-error.js';
 import type { Archive } from './archive.js';
-import { ENTRIES } from './manifest.js';
+import { BACKUP_CATEGORIES } from './manifest.js';
 import {
-  copyOf,
-  lacksStatus,
-  newOwnersOf,
-  planStatusOf,
-  recreatable,
-  stampOf,
-  statusOf,
+  buildRestoredExecution,
+  needsArchivedStatus,
+  remapOwnerReferences,
+  buildRestoredPlanStatus,
+  stripServerFields,
+  resolveRestoreStamp,
+  getRestorableStatus,
   withNewUids,
 } from './restorable.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 
 /** Counts for one category: `made` objects were created, and `kept` objects already existed. */
-export interface Restored {
+export interface RestoreCounts {
   sort: string;
   made: number;
   kept: number;
@@ -53,9 +53,9 @@ export interface RestoreDeps {
 }
 
 /** Tracks restored executions: their new UIDs, and which of them still need a status. */
-interface Copies {
+interface RestoredCopies {
   uids: Map<string, string>;
-  bare: Set<string>;
+  withoutStatus: Set<string>;
 }
 
 /**
@@ -63,14 +63,14 @@ interface Copies {
  *
  * @throws CliError that names the object at which the restore stopped
  */
-export async function restoreObjects(deps: RestoreDeps): Promise<Restored[]> {
+export async function restoreObjects(deps: RestoreDeps): Promise<RestoreCounts[]> {
   const { kinds, archive } = deps;
   const done = [await restoreSnapshots(deps)];
   for (const kind of kinds) {
     if (kind.kind === 'DRPlanExecution' || archive.count(kind.plural) === 0) continue;
-    done.push(await restoreEach(deps, kind.plural, (object) => recreatable(object)));
+    done.push(await restoreEach(deps, kind.plural, (object) => stripServerFields(object)));
   }
-  const copies: Copies = { uids: new Map(), bare: new Set() };
+  const copies: RestoredCopies = { uids: new Map(), withoutStatus: new Set() };
   done.push(await restoreExecutions(deps, copies));
   await restoreStatuses(deps, copies);
   done.push(await restorePriorState(deps, copies));
@@ -79,30 +79,30 @@ export async function restoreObjects(deps: RestoreDeps): Promise<Restored[]> {
 }
 
 /** Marks the snapshots as just used, because the executions that refer to them are restored later. */
-function restoreSnapshots(deps: RestoreDeps): Promise<Restored> {
+function restoreSnapshots(deps: RestoreDeps): Promise<RestoreCounts> {
   const used = deps.now().toISOString();
-  return restoreEach(deps, ENTRIES.snapshots, (object) => {
+  return restoreEach(deps, BACKUP_CATEGORIES.snapshots, (object) => {
     const { annotations } = object.metadata;
     const metadata = { ...object.metadata, annotations: { ...annotations, [ANNOTATIONS.used]: used } };
-    return recreatable({ ...object, metadata });
+    return stripServerFields({ ...object, metadata });
   });
 }
 
 async function restoreEach(
   deps: RestoreDeps,
-  sort: string,
-  make: (object: KubeObject) => KubeObject | undefined,
-): Promise<Restored> {
-  const tally: Restored = { sort, made: 0, kept: 0, left: 0 };
-  const total = deps.archive.count(sort);
-  for await (const object of deps.archive.objects(sort)) {
-    const wanted = make(object);
-    if (wanted === undefined) tally.left += 1;
-    else if ((await create(deps, wanted)) === undefined) tally.kept += 1;
-    else tally.made += 1;
-    deps.onProgress(() => `${sort}: ${tally.made + tally.kept + tally.left} of ${total}`);
+  category: string,
+  prepare: (object: KubeObject) => KubeObject | undefined,
+): Promise<RestoreCounts> {
+  const counts: RestoreCounts = { sort: category, made: 0, kept: 0, left: 0 };
+  const total = deps.archive.count(category);
+  for await (const object of deps.archive.objects(category)) {
+    const desired = prepare(object);
+    if (desired === undefined) counts.left += 1;
+    else if ((await create(deps, desired)) === undefined) counts.kept += 1;
+    else counts.made += 1;
+    deps.onProgress(() => `${category}: ${counts.made + counts.kept + counts.left} of ${total}`);
   }
-  return tally;
+  return counts;
 }
 
 /** @returns the created object, or undefined if it already exists */
@@ -112,11 +112,11 @@ async function create<T extends KubeObject>({ kube }: RestoreDeps, object: T): P
     return await kube.create<T>(object, { fieldManager: FIELD_MANAGER, fieldValidation: 'Strict' });
   } catch (error) {
     if (isAlreadyExists(error)) return undefined;
-    throw stopped(object, error);
+    throw restoreStoppedError(object, error);
   }
 }
 
-function stopped(object: KubeObject, error: unknown): CliError {
+function restoreStoppedError(object: KubeObject, error: unknown): CliError {
   const { kind = '' } = object;
   const why = errorMessage(error);
   return new CliError(`the restore stopped at ${describeKey({ ...object.metadata, kind })}: ${why}`, {
@@ -136,55 +136,62 @@ const EXECUTIONS = 'drplanexecutions';
 const PLANS = 'drplans';
 
 /** Restores owners before the executions they own, because an owner reference needs the owner's new UID. */
-async function restoreExecutions(deps: RestoreDeps, copies: Copies): Promise<Restored> {
-  const tally: Restored = { sort: EXECUTIONS, made: 0, kept: 0, left: deps.archive.count(EXECUTIONS) };
-  const total = tally.left;
-  for (let before = Number.POSITIVE_INFINITY; tally.left > 0 && tally.left < before;) {
-    before = tally.left;
+async function restoreExecutions(deps: RestoreDeps, copies: RestoredCopies): Promise<RestoreCounts> {
+  const counts: RestoreCounts = { sort: EXECUTIONS, made: 0, kept: 0, left: deps.archive.count(EXECUTIONS) };
+  const total = counts.left;
+  for (let before = Number.POSITIVE_INFINITY; counts.left > 0 && counts.left < before;) {
+    before = counts.left;
     for await (const execution of deps.archive.objects<DRPlanExecution>(EXECUTIONS)) {
       if (copies.uids.has(execution.metadata.uid ?? '')) continue;
-      const copy = copyOf(execution, copies.uids);
+      const copy = buildRestoredExecution(execution, copies.uids);
       if (copy === undefined) continue;
       const made = await create(deps, copy);
-      if (made === undefined) tally.kept += 1;
-      else tally.made += 1;
-      tally.left -= 1;
-      await noteCopy(deps, copies, { execution, made });
-      deps.onProgress(() => `${EXECUTIONS}: ${total - tally.left} of ${total}`);
+      if (made === undefined) counts.kept += 1;
+      else counts.made += 1;
+      counts.left -= 1;
+      await recordCopy(deps, copies, { execution, made });
+      deps.onProgress(() => `${EXECUTIONS}: ${total - counts.left} of ${total}`);
     }
   }
-  return tally;
+  return counts;
 }
 
-async function noteCopy(
+async function recordCopy(
   { kube }: RestoreDeps,
-  { uids, bare }: Copies,
+  { uids, withoutStatus }: RestoredCopies,
   { execution, made }: { execution: DRPlanExecution; made: KubeObject | undefined },
 ): Promise<void> {
   const { uid = '' } = execution.metadata;
   const key = keyOf(execution as unknown as KubeObject);
   const found = made ?? (await kube.get<KubeObject>(key));
-  const there = found as unknown as DRPlanExecution | undefined;
+  const existing = found as unknown as DRPlanExecution | undefined;
   // A newer execution with the same name is unrelated. The old UID is still recorded, so the create is not retried.
   const isSame =
-    there !== undefined &&
-    (there.metadata.uid === uid || stampOf(there) === stampOf(execution) || isCopy(there, execution));
-  uids.set(uid, isSame ? (there.metadata.uid ?? uid) : uid);
-  if (isSame && there.metadata.uid !== uid && statusOf(execution) !== undefined && lacksStatus(there.status))
-    bare.add(uid);
+    existing !== undefined &&
+    (existing.metadata.uid === uid ||
+      resolveRestoreStamp(existing) === resolveRestoreStamp(execution) ||
+      isCopy(existing, execution));
+  uids.set(uid, isSame ? (existing.metadata.uid ?? uid) : uid);
+  if (
+    isSame &&
+    existing.metadata.uid !== uid &&
+    getRestorableStatus(execution) !== undefined &&
+    needsArchivedStatus(existing.status)
+  )
+    withoutStatus.add(uid);
 }
 
 /** Reports whether an execution without a status is a copy of `execution` from an earlier restore. */
 const isCopy = ({ metadata }: DRPlanExecution, execution: DRPlanExecution): boolean =>
-  metadata.annotations?.[ANNOTATIONS.stamp] === stampOf(execution);
+  metadata.annotations?.[ANNOTATIONS.stamp] === resolveRestoreStamp(execution);
 
-async function restoreStatuses(deps: RestoreDeps, { uids, bare }: Copies): Promise<void> {
+async function restoreStatuses(deps: RestoreDeps, { uids, withoutStatus }: RestoredCopies): Promise<void> {
   let written = 0;
-  if (bare.size === 0) return;
+  if (withoutStatus.size === 0) return;
   for await (const execution of deps.archive.objects<DRPlanExecution>(EXECUTIONS)) {
     const { uid = '' } = execution.metadata;
-    const status = statusOf(execution);
-    if (!bare.has(uid) || status === undefined) continue;
+    const status = getRestorableStatus(execution);
+    if (!withoutStatus.has(uid) || status === undefined) continue;
     const object = execution as unknown as KubeObject;
     const operations = [
       { op: 'replace', path: '/metadata/uid', value: uids.get(uid) },
@@ -197,34 +204,38 @@ async function restoreStatuses(deps: RestoreDeps, { uids, bare }: Copies): Promi
         fieldManager: FIELD_MANAGER,
       });
     } catch (error) {
-      throw stopped(object, error);
+      throw restoreStoppedError(object, error);
     }
     written += 1;
-    deps.onProgress(() => `status of ${EXECUTIONS}: ${written} of ${bare.size}`);
+    deps.onProgress(() => `status of ${EXECUTIONS}: ${written} of ${withoutStatus.size}`);
   }
 }
 
 /** Each Secret is owned by the restored execution, so it is garbage collected with it. */
-function restorePriorState(deps: RestoreDeps, { uids }: Copies): Promise<Restored> {
-  return restoreEach(deps, ENTRIES.priorState, (secret) => {
-    const owners = newOwnersOf(secret.metadata, uids);
+function restorePriorState(deps: RestoreDeps, { uids }: RestoredCopies): Promise<RestoreCounts> {
+  return restoreEach(deps, BACKUP_CATEGORIES.priorState, (secret) => {
+    const owners = remapOwnerReferences(secret.metadata, uids);
     // Without its owner, the Secret would never be used or deleted.
-    return owners === undefined || owners.length === 0 ? undefined : recreatable(secret, owners);
+    return owners === undefined || owners.length === 0 ? undefined : stripServerFields(secret, owners);
   });
 }
 
-async function restorePlanStatuses(deps: RestoreDeps, { uids }: Copies): Promise<void> {
+async function restorePlanStatuses(deps: RestoreDeps, { uids }: RestoredCopies): Promise<void> {
   const { takenAt } = deps.archive.manifest;
   for await (const plan of deps.archive.objects<DRPlan>(PLANS)) {
     const { status } = plan;
-    if (status === undefined || isFresh(status)) continue;
+    if (status === undefined || hasNoHistory(status)) continue;
     const key = keyOf(plan as unknown as KubeObject);
     for (;;) {
       const current = await deps.kube.get<DRPlan>(key);
-      if (current === undefined || !isFresh(current.status)) break;
+      if (current === undefined || !hasNoHistory(current.status)) break;
       const operations = [
         { op: 'replace', path: '/metadata/resourceVersion', value: current.metadata.resourceVersion },
-        { op: 'add', path: '/status', value: planStatusOf(current.status, status, { uids, takenAt }) },
+        {
+          op: 'add',
+          path: '/status',
+          value: buildRestoredPlanStatus(current.status, status, { uids, takenAt }),
+        },
       ];
       try {
         await deps.kube.patch(key, operations, {
@@ -235,11 +246,11 @@ async function restorePlanStatuses(deps: RestoreDeps, { uids }: Copies): Promise
         break;
       } catch (error) {
         // A bridge may be updating the plan at the same time.
-        if (!isConflict(error)) throw stopped(plan as unknown as KubeObject, error);
+        if (!isConflict(error)) throw restoreStoppedError(plan as unknown as KubeObject, error);
       }
     }
   }
 }
 
-const isFresh = (status: DRPlan['status']): boolean =>
+const hasNoHistory = (status: DRPlan['status']): boolean =>
   (status?.executionHistory ?? []).length === 0 && status?.executedBy === undefined;

@@ -18,16 +18,16 @@ const MAX_NAMED = 3;
  *
  * @returns undefined if the execution ran in this cluster
  */
-export async function restoredFrom(
+export async function inspectRestoredExecution(
   kube: KubeClient,
   { metadata, status }: DRPlanExecution,
 ): Promise<RestoredFrom | undefined> {
   const stamp = metadata.annotations?.[ANNOTATIONS.stamp];
   const [, cluster] = /^dr\/([^/]+)\//.exec(status?.temporal?.workflowId ?? '') ?? [];
   if (cluster === undefined || stamp === undefined || stamp === metadata.uid) return undefined;
-  const kept = new Set(priorSecretsOf(status));
-  const there = await secretsOf(kube, metadata.namespace, stamp);
-  const missing = there === undefined ? [] : [...kept].filter((name) => !there.has(name));
+  const referenced = new Set(listPriorStateSecretRefs(status));
+  const existing = await listExecutionSecrets(kube, metadata.namespace, stamp);
+  const missing = existing === undefined ? [] : [...referenced].filter((name) => !existing.has(name));
   if (missing.length === 0) return { cluster };
   const named = missing.slice(0, MAX_NAMED).join(', ');
   const more = missing.length > MAX_NAMED ? ` and ${missing.length - MAX_NAMED} more` : '';
@@ -37,7 +37,7 @@ export async function restoredFrom(
   };
 }
 
-function priorSecretsOf(status: DRPlanExecution['status']): string[] {
+function listPriorStateSecretRefs(status: DRPlanExecution['status']): string[] {
   const actions: ActionStatus[] = (status?.stageStatuses ?? []).flatMap(({ workflowExecutions = [] }) =>
     workflowExecutions.flatMap(({ actionStatuses = [] }) => actionStatuses),
   );
@@ -50,7 +50,7 @@ function priorSecretsOf(status: DRPlanExecution['status']): string[] {
 }
 
 /** Returns the names of the execution's Secrets, or undefined if the user is not allowed to list them. */
-async function secretsOf(
+async function listExecutionSecrets(
   kube: KubeClient,
   namespace: string | undefined,
   stamp: string,

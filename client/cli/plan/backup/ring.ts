@@ -5,31 +5,34 @@ import { isAlreadyExists, isConflict } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { SEAL_SECRET } from '../../../../kube/seal-secret.js';
 import { writeJson } from '../../../../local/state.js';
-import { readEntries } from '../../../../runtime/entries-file.js';
+import { readEntriesFile } from '../../../../runtime/entries-file.js';
 import { CliError } from '../../core/cli-error.js';
 import type { Cluster } from '../../core/cluster.js';
 
-export type RingPlace = { kind: 'file'; path: string } | { kind: 'secret'; namespace: string };
+export type KeyringLocation = { kind: 'file'; path: string } | { kind: 'secret'; namespace: string };
 
 /** Base64-encoded keys by key ID. */
-export type RingKeys = Record<string, string>;
+export type EncodedKeyringKeys = Record<string, string>;
 
 type Secret = KubeObject & { data?: Record<string, string> };
 
-export function ringPlaceOf({ embedded }: Pick<Cluster, 'embedded'>, namespace: string): RingPlace {
+export function locateKeyring({ embedded }: Pick<Cluster, 'embedded'>, namespace: string): KeyringLocation {
   return embedded !== undefined && existsSync(embedded.paths.sealRing)
     ? { kind: 'file', path: embedded.paths.sealRing }
     : { kind: 'secret', namespace };
 }
 
-export const describeRing = (place: RingPlace): string =>
-  place.kind === 'file' ? place.path : `Secret ${place.namespace}/${SEAL_SECRET}`;
+export const describeKeyringLocation = (location: KeyringLocation): string =>
+  location.kind === 'file' ? location.path : `Secret ${location.namespace}/${SEAL_SECRET}`;
 
 /** Reads the keys, or returns undefined if there is no keyring yet. */
-export async function readRing(kube: KubeClient, place: RingPlace): Promise<RingKeys | undefined> {
-  if (place.kind === 'file') return readEntries(place.path);
-  const found = await kube.get<Secret>(keyOf(place.namespace));
-  return found && decoded(found);
+export async function readInstalledKeyring(
+  kube: KubeClient,
+  location: KeyringLocation,
+): Promise<EncodedKeyringKeys | undefined> {
+  if (location.kind === 'file') return readEntriesFile(location.path);
+  const found = await kube.get<Secret>(keyOf(location.namespace));
+  return found && decodeKeys(found);
 }
 
 /**
@@ -38,20 +41,25 @@ export async function readRing(kube: KubeClient, place: RingPlace): Promise<Ring
  * @returns the IDs of the added keys
  * @throws CliError if a different key with the same ID exists
  */
-export async function addToRing(kube: KubeClient, place: RingPlace, keys: RingKeys): Promise<string[]> {
+export async function addKeysToKeyring(
+  kube: KubeClient,
+  location: KeyringLocation,
+  keys: EncodedKeyringKeys,
+): Promise<string[]> {
   for (;;) {
-    const known = place.kind === 'file' ? undefined : await kube.get<Secret>(keyOf(place.namespace));
-    const there = place.kind === 'file' ? await readEntries(place.path) : known && decoded(known);
-    const added = missingFrom(there ?? {}, keys, describeRing(place));
+    const secret = location.kind === 'file' ? undefined : await kube.get<Secret>(keyOf(location.namespace));
+    const existing =
+      location.kind === 'file' ? await readEntriesFile(location.path) : secret && decodeKeys(secret);
+    const added = findMissingKeys(existing ?? {}, keys, describeKeyringLocation(location));
     if (added.length === 0) return [];
-    if (place.kind === 'file') {
-      await writeJson(place.path, { ...there, ...keys });
+    if (location.kind === 'file') {
+      await writeJson(location.path, { ...existing, ...keys });
       return added;
     }
-    const more = Object.fromEntries(added.map((id) => [id, encoded(keys[id] ?? '')]));
+    const addedData = Object.fromEntries(added.map((id) => [id, encodeBase64(keys[id] ?? '')]));
     try {
-      if (known === undefined) await kube.create({ ...newSecret(place.namespace), data: more });
-      else await kube.replace<Secret>({ ...known, ...TYPE, data: { ...known.data, ...more } });
+      if (secret === undefined) await kube.create({ ...newSecret(location.namespace), data: addedData });
+      else await kube.replace<Secret>({ ...secret, ...TYPE, data: { ...secret.data, ...addedData } });
       return added;
     } catch (error) {
       // Retry if a starting bridge just created the Secret, or the keys are being rotated.
@@ -60,8 +68,8 @@ export async function addToRing(kube: KubeClient, place: RingPlace, keys: RingKe
   }
 }
 
-function missingFrom(there: RingKeys, keys: RingKeys, where: string): string[] {
-  const differing = Object.keys(keys).find((id) => there[id] !== undefined && there[id] !== keys[id]);
+function findMissingKeys(existing: EncodedKeyringKeys, keys: EncodedKeyringKeys, where: string): string[] {
+  const differing = Object.keys(keys).find((id) => existing[id] !== undefined && existing[id] !== keys[id]);
   if (differing !== undefined) {
     throw new CliError(
       `key "${differing}" in ${where} differs from the one in the archive; nothing was restored`,
@@ -70,7 +78,7 @@ function missingFrom(there: RingKeys, keys: RingKeys, where: string): string[] {
       },
     );
   }
-  return Object.keys(keys).filter((id) => there[id] === undefined);
+  return Object.keys(keys).filter((id) => existing[id] === undefined);
 }
 
 const TYPE = { apiVersion: 'v1', kind: 'Secret' } as const;
@@ -81,8 +89,8 @@ const newSecret = (namespace: string): Secret => ({
   metadata: { namespace, name: SEAL_SECRET },
 });
 
-const encoded = (text: string): string => Buffer.from(text).toString('base64');
-const decoded = ({ data = {} }: Secret): RingKeys =>
+const encodeBase64 = (text: string): string => Buffer.from(text).toString('base64');
+const decodeKeys = ({ data = {} }: Secret): EncodedKeyringKeys =>
   Object.fromEntries(
     Object.entries(data).map(([id, value]) => [id, Buffer.from(value, 'base64').toString('utf8')]),
   );

@@ -9,17 +9,17 @@ import { listPages } from '../../../../kube/pages.js';
 import type { Archive } from './archive.js';
 
 /** The result of comparing an archive with the target cluster. */
-export interface Comparison {
+export interface ArchiveComparison {
   cluster: { uid: string; id: string };
   /** One row for each kind that has objects in the archive or the cluster. */
-  rows: KindRow[];
+  rows: KindCounts[];
   /** Namespaces that archived objects need but the cluster does not have. */
   missingNamespaces: string[];
   /** Archived kinds that the cluster does not serve in the archived version. */
   missingKinds: string[];
 }
 
-export interface KindRow {
+export interface KindCounts {
   kind: KindDescriptor;
   inArchive: number;
   /** Number of objects in the cluster. `both` counts those that are also in the archive, by name. */
@@ -28,19 +28,19 @@ export interface KindRow {
 }
 
 /** Compares the archive with the cluster by object name. Only metadata is read from the cluster. */
-export async function compare(
+export async function compareArchiveWithCluster(
   kube: KubeClient,
   archive: Archive,
   options: { kinds: readonly KindDescriptor[]; onProgress: (text: () => string) => void },
-): Promise<Comparison> {
+): Promise<ArchiveComparison> {
   const { kinds, onProgress } = options;
   const uid = await readClusterUid(kube);
   const namespaces = new Set<string>();
-  const rows: KindRow[] = [];
+  const rows: KindCounts[] = [];
   const missingKinds: string[] = [];
   for (const kind of kinds) {
-    const there = await namesOf(kube, kind);
-    if (there === undefined) {
+    const existing = await listObjectNames(kube, kind);
+    if (existing === undefined) {
       if (archive.count(kind.plural) > 0) missingKinds.push(`${kind.plural}.${kind.group}/${kind.version}`);
       continue;
     }
@@ -50,9 +50,9 @@ export async function compare(
       compared += 1;
       onProgress(() => `${kind.plural}: ${compared} of ${archive.count(kind.plural)} compared`);
       if (metadata.namespace !== undefined) namespaces.add(metadata.namespace);
-      if (there.has(placeOf(metadata))) both += 1;
+      if (existing.has(namespacedName(metadata))) both += 1;
     }
-    rows.push({ kind, inArchive: archive.count(kind.plural), inCluster: there.size, both });
+    rows.push({ kind, inArchive: archive.count(kind.plural), inCluster: existing.size, both });
   }
   const present = await Promise.all(
     [...namespaces].map(async (name) => ({
@@ -68,11 +68,11 @@ export async function compare(
   };
 }
 
-const placeOf = ({ namespace = '', name }: { namespace?: string; name: string }): string =>
+const namespacedName = ({ namespace = '', name }: { namespace?: string; name: string }): string =>
   `${namespace}/${name}`;
 
 /** Returns undefined if the cluster does not serve the kind. */
-async function namesOf(
+async function listObjectNames(
   kube: KubeClient,
   { group, version, kind }: KindDescriptor,
 ): Promise<Set<string> | undefined> {
@@ -83,7 +83,8 @@ async function namesOf(
       { apiVersion: `${group}/${version}`, kind },
       { metadataOnly: true },
     );
-    for await (const { items } of pages) for (const { metadata } of items) names.add(placeOf(metadata));
+    for await (const { items } of pages)
+      for (const { metadata } of items) names.add(namespacedName(metadata));
   } catch (error) {
     if (error instanceof KubeError && (error.reason === 'KindNotFound' || error.code === 404))
       return undefined;

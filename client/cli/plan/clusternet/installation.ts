@@ -1,16 +1,16 @@
 /** Creates the temporary objects of the Clusternet check, and reads their effect on member clusters. */
 import { randomBytes } from 'node:crypto';
-import { openChild } from '../../../../activities/plan/actions/clusternet/child-cluster.js';
-import type { Child } from '../../../../activities/plan/actions/clusternet/child-cluster.js';
+import { connectToChildCluster } from '../../../../activities/plan/actions/clusternet/child-cluster.js';
+import type { ChildConnection } from '../../../../activities/plan/actions/clusternet/child-cluster.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { isAlreadyExists, isNotFound, KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
 import { CliError } from '../../core/cli-error.js';
 
-export const APPS = 'apps.clusternet.io/v1alpha1';
-const CLUSTERS = 'clusters.clusternet.io/v1beta1';
-const MANIFESTS = 'clusternet-reserved';
+export const CLUSTERNET_APPS_API_VERSION = 'apps.clusternet.io/v1alpha1';
+const CLUSTERS_API_VERSION = 'clusters.clusternet.io/v1beta1';
+const MANIFEST_NAMESPACE = 'clusternet-reserved';
 const CLUSTER_ID = 'clusters.clusternet.io/cluster-id';
 /**
  * Namespace of the ConfigMap in member clusters. It must already exist, because Clusternet does not create namespaces.
@@ -18,12 +18,12 @@ const CLUSTER_ID = 'clusters.clusternet.io/cluster-id';
 const CHILD_NAMESPACE = 'default';
 
 /** A member cluster used in the check. */
-export interface Member {
+export interface ClusternetCheckMember {
   /** `namespace/name`, the format of Clusternet's bindings. */
   binding: string;
   namespace: string;
   id: string;
-  child: Child;
+  child: ChildConnection;
 }
 
 interface ManagedCluster extends KubeObject {
@@ -37,13 +37,13 @@ interface ManagedCluster extends KubeObject {
  * @param names the requested clusters, as name or namespace/name; defaults to the first two that are Ready
  * @throws CliError if no cluster is Ready, or a requested cluster is missing or not Ready
  */
-export async function chooseMembers(
+export async function selectCheckMembers(
   kube: KubeClient,
   names: readonly string[] | undefined,
   signal: AbortSignal,
-): Promise<Member[]> {
+): Promise<ClusternetCheckMember[]> {
   const { items } = await kube
-    .list<ManagedCluster>({ apiVersion: CLUSTERS, kind: 'ManagedCluster' }, { signal })
+    .list<ManagedCluster>({ apiVersion: CLUSTERS_API_VERSION, kind: 'ManagedCluster' }, { signal })
     .catch((error: unknown) => {
       if (!(error instanceof KubeError) || error.reason !== 'KindNotFound') throw error;
       throw new CliError('Clusternet is not installed in this cluster: it does not serve ManagedCluster', {
@@ -81,13 +81,13 @@ export async function chooseMembers(
       binding: bindingOf(cluster),
       namespace: cluster.metadata.namespace ?? '',
       id: cluster.metadata.labels?.[CLUSTER_ID] ?? '',
-      child: await openChild({ kube, home: kube, signal, identity: 'you' }, cluster),
+      child: await connectToChildCluster({ kube, management: kube, signal, identity: 'you' }, cluster),
     })),
   );
 }
 
 /** The state of the test ConfigMap for one member cluster. */
-export interface Sight {
+export interface FeedState {
   /** Phase of the cluster's Description, or undefined if there is none. */
   phase: string | undefined;
   /** The desired value, from the Description. */
@@ -96,8 +96,8 @@ export interface Sight {
   value: string | undefined;
 }
 
-/** The temporary objects of one check. Their names start with `name`, and {@link Scratch.remove} deletes them. */
-export class Scratch {
+/** The temporary objects of one check. Their names start with `name`, and {@link ClusternetCheckFixture.remove} deletes them. */
+export class ClusternetCheckFixture {
   readonly name = `drover-check-${randomBytes(4).toString('hex')}`;
   readonly namespace: string;
   readonly feed = { apiVersion: 'v1', kind: 'ConfigMap', namespace: CHILD_NAMESPACE, name: this.name };
@@ -126,11 +126,11 @@ export class Scratch {
     const { kind, namespace, name } = this.feed;
     const config = { group: '', version: 'v1', kind, namespace, name };
     await this.#create({
-      apiVersion: APPS,
+      apiVersion: CLUSTERNET_APPS_API_VERSION,
       kind: 'Manifest',
       metadata: {
         name,
-        namespace: MANIFESTS,
+        namespace: MANIFEST_NAMESPACE,
         labels: Object.fromEntries(
           Object.entries(config).map(([key, value]) => [`apps.clusternet.io/config.${key}`, value]),
         ),
@@ -139,9 +139,9 @@ export class Scratch {
     });
   }
 
-  async subscribe(members: readonly Member[]): Promise<void> {
+  async subscribe(members: readonly ClusternetCheckMember[]): Promise<void> {
     const created = await this.#create({
-      apiVersion: APPS,
+      apiVersion: CLUSTERNET_APPS_API_VERSION,
       kind: 'Subscription',
       metadata: { name: this.name, namespace: this.namespace },
       spec: { feeds: [this.feed], subscribers: subscribersOf(members.map(({ id }) => id)) },
@@ -164,13 +164,13 @@ export class Scratch {
   }
 
   async localize(
-    member: Member,
+    member: ClusternetCheckMember,
     suffix: string,
     spec: { priority: number; overridePolicy: string; type: string; value: string },
   ): Promise<void> {
     const { type, value, ...rest } = spec;
     await this.#create({
-      apiVersion: APPS,
+      apiVersion: CLUSTERNET_APPS_API_VERSION,
       kind: 'Localization',
       metadata: { name: `${this.name}-${suffix}`, namespace: member.namespace },
       spec: { ...rest, feed: this.feed, overrides: [{ name: suffix, type, value }] },
@@ -201,11 +201,11 @@ export class Scratch {
     return this.#kube.delete(this.#subscription);
   }
 
-  async look(member: Member): Promise<Sight> {
+  async readState(member: ClusternetCheckMember): Promise<FeedState> {
     const { items } = await this.#kube.list<
       KubeObject & { spec?: { raw?: string[] }; status?: { phase?: string } }
     >(
-      { apiVersion: APPS, kind: 'Description' },
+      { apiVersion: CLUSTERNET_APPS_API_VERSION, kind: 'Description' },
       { namespace: member.namespace, labelSelector: `apps.clusternet.io/subs.uid=${this.#uid}` },
     );
     const [description] = items;
@@ -231,7 +231,7 @@ export class Scratch {
     const rank: Record<string, number> = { Localization: 0, Subscription: 1, Manifest: 2 };
     const keys = [...this.#made].sort((a, b) => (rank[a.kind] ?? 3) - (rank[b.kind] ?? 3));
     const end = Date.now() + timeoutMs;
-    const left: string[] = [];
+    const remaining: string[] = [];
     for (const key of keys) {
       await this.#kube.delete(key).catch((error: unknown) => {
         if (!isNotFound(error)) throw error;
@@ -239,17 +239,22 @@ export class Scratch {
       // Namespace deletion is too slow to wait for.
       while (key.kind !== 'Namespace' && (await this.#kube.get(key)) !== undefined) {
         if (Date.now() > end) {
-          left.push(describeKey(key));
+          remaining.push(describeKey(key));
           break;
         }
         await new Promise((resolve) => setTimeout(resolve, 200));
       }
     }
-    return left;
+    return remaining;
   }
 
   get #subscription(): ObjectKey {
-    return { apiVersion: APPS, kind: 'Subscription', namespace: this.namespace, name: this.name };
+    return {
+      apiVersion: CLUSTERNET_APPS_API_VERSION,
+      kind: 'Subscription',
+      namespace: this.namespace,
+      name: this.name,
+    };
   }
 
   async #create(object: KubeObject & { apiVersion: string; kind: string }): Promise<KubeObject> {

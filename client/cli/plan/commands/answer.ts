@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { addExamples, type Perform, yesOption } from '../../core/commands/shared.js';
+import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { AnswerOptions } from '../work/answer.js';
 
 const ANSWERS = {
@@ -11,7 +11,7 @@ const ANSWERS = {
  * `drover approve|reject EXECUTION`: answers an Approval action. The API server, not the CLI, determines the user's
  * identity from the kubeconfig credentials.
  */
-export function addAnswer(program: Command, perform: Perform): void {
+export function addApprovalCommands(program: Command, perform: CommandRunner): void {
   for (const answer of ['approve', 'reject'] as const) {
     const { summary, effect } = ANSWERS[answer];
     const command = program
@@ -25,7 +25,7 @@ export function addAnswer(program: Command, perform: Perform): void {
       .addOption(yesOption())
       .action((execution: string, options: AnswerOptions, self: Command) =>
         perform(self, async (context) =>
-          (await import('../work/answer.js')).give(context, answer, execution, options),
+          (await import('../work/answer.js')).submitApprovalAnswer(context, answer, execution, options),
         ),
       );
     addExamples(command, [

@@ -1,8 +1,8 @@
 import { type Command, Option } from 'commander';
-import { addExamples, type Perform } from '../../core/commands/shared.js';
+import { addExamples, type CommandRunner } from '../../core/commands/shared.js';
 import type { BackupOptions } from '../work/backup.js';
 
-export function addBackup(program: Command, perform: Perform): void {
+export function addBackup(program: Command, perform: CommandRunner): void {
   const command = program
     .command('backup')
     .summary('back up all Drover objects and run state to an archive')
@@ -22,7 +22,9 @@ export function addBackup(program: Command, perform: Perform): void {
       'namespace in which Drover is installed (env: DROVER_NAMESPACE; default: drover-system)',
     )
     .action((file: string, options: BackupOptions, self: Command) =>
-      perform(self, async (context) => (await import('../work/backup.js')).backup(context, file, options)),
+      perform(self, async (context) =>
+        (await import('../work/backup.js')).runBackupCommand(context, file, options),
+      ),
     );
   addExamples(command, [
     [

@@ -1,8 +1,8 @@
 import { type Command, Option } from 'commander';
-import { addExamples, outputOption, type Perform, yesOption } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { CancelOptions } from '../work/cancel.js';
 
-export function addCancel(program: Command, perform: Perform): void {
+export function addCancel(program: Command, perform: CommandRunner): void {
   const command = program
     .command('cancel')
     .summary('cancel a run')
@@ -28,7 +28,7 @@ export function addCancel(program: Command, perform: Perform): void {
     .addOption(outputOption())
     .action((execution: string, options: CancelOptions, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/cancel.js')).cancel(context, execution, options),
+        (await import('../work/cancel.js')).runCancelCommand(context, execution, options),
       ),
     );
   addExamples(command, [

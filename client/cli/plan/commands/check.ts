@@ -1,10 +1,10 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import { addExamples, outputOption, type Perform, yesOption } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { ClusternetOptions } from '../work/check.js';
 
 const DEFAULT_TIMEOUT_S = 60;
 
-export function addCheck(program: Command, perform: Perform): void {
+export function addCheck(program: Command, perform: CommandRunner): void {
   const group = program
     .command('check')
     .summary('test the systems that plans depend on')
@@ -18,9 +18,14 @@ export function addCheck(program: Command, perform: Perform): void {
     .option(
       '--clusters <names>',
       'ManagedClusters to test with (default: the first two that are Ready)',
-      namesOf,
+      parseClusterNames,
     )
-    .option('--timeout <seconds>', 'maximum time to wait for each step', secondsOf, DEFAULT_TIMEOUT_S)
+    .option(
+      '--timeout <seconds>',
+      'maximum time to wait for each step',
+      parseTimeoutSeconds,
+      DEFAULT_TIMEOUT_S,
+    )
     .option('--keep', 'keep the created objects for inspection')
     .addOption(yesOption())
     .addOption(outputOption())
@@ -38,7 +43,7 @@ export function addCheck(program: Command, perform: Perform): void {
   command.copyInheritedSettings(group);
 }
 
-function namesOf(text: string): string[] {
+function parseClusterNames(text: string): string[] {
   const names = text
     .split(',')
     .map((name) => name.trim())
@@ -47,7 +52,7 @@ function namesOf(text: string): string[] {
   throw new InvalidArgumentError('expected one or two different names, such as site-a,site-b.');
 }
 
-function secondsOf(text: string): number {
+function parseTimeoutSeconds(text: string): number {
   const seconds = Number(text);
   if (Number.isInteger(seconds) && seconds >= 1 && seconds <= 3600) return seconds;
   throw new InvalidArgumentError('expected a whole number of seconds from 1 to 3600.');

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import type { OutputFormat } from '../../core/output-format.js';
-import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 
-export function addDescribe(program: Command, perform: Perform): void {
+export function addDescribe(program: Command, perform: CommandRunner): void {
   const command = program
     .command('describe')
     .summary('show details of a run, plan, workflow or policy')
@@ -13,7 +13,7 @@ export function addDescribe(program: Command, perform: Perform): void {
     .addOption(outputOption())
     .action((name: string, options: { output?: OutputFormat }, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/describe.js')).describe(context, name, options.output),
+        (await import('../work/describe.js')).runDescribeCommand(context, name, options.output),
       ),
     );
   addExamples(command, [

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { GetOptions } from '../work/get.js';
 
-export function addGet(program: Command, perform: Perform): void {
+export function addGet(program: Command, perform: CommandRunner): void {
   const command = program
     .command('get')
     .summary('list plans, executions and workflows')
@@ -14,7 +14,9 @@ export function addGet(program: Command, perform: Perform): void {
     .option('-A, --all-namespaces', 'list objects across all namespaces')
     .addOption(outputOption())
     .action((kind: string | undefined, options: GetOptions, self: Command) =>
-      perform(self, async (context) => (await import('../work/get.js')).get(context, kind, options)),
+      perform(self, async (context) =>
+        (await import('../work/get.js')).runGetCommand(context, kind, options),
+      ),
     );
   addExamples(command, [
     ['get', 'list the executions, plans and workflows in the namespace'],

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { ImportOptions } from '../work/import.js';
 
-export function addImport(program: Command, perform: Perform): void {
+export function addImport(program: Command, perform: CommandRunner): void {
   const command = program
     .command('import')
     .summary('migrate plans from bcs-drplan-controller')
@@ -20,7 +20,7 @@ export function addImport(program: Command, perform: Perform): void {
     .addOption(outputOption())
     .action((files: string[], options: ImportOptions, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/import.js')).importAll(context, files, options),
+        (await import('../work/import.js')).runImportCommand(context, files, options),
       ),
     );
   addExamples(command, [

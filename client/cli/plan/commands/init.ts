@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import { addExamples, type Perform } from '../../core/commands/shared.js';
+import { addExamples, type CommandRunner } from '../../core/commands/shared.js';
 
-export function addInit(program: Command, perform: Perform): void {
+export function addInit(program: Command, perform: CommandRunner): void {
   const command = program
     .command('init')
     .summary('generate a commented starter workflow, plan, execution and RBAC')

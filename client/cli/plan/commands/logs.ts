@@ -1,8 +1,8 @@
 import { type Command, Option } from 'commander';
-import { addExamples, type Perform } from '../../core/commands/shared.js';
+import { addExamples, type CommandRunner } from '../../core/commands/shared.js';
 import type { LogsOptions } from '../work/logs.js';
 
-export function addLogs(program: Command, perform: Perform): void {
+export function addLogs(program: Command, perform: CommandRunner): void {
   const command = program
     .command('logs')
     .summary('print the timeline of a run')
@@ -13,7 +13,9 @@ export function addLogs(program: Command, perform: Perform): void {
     .option('-f, --follow', 'stream entries until the run finishes')
     .addOption(new Option('-o, --output <format>', 'print one JSON object per line').choices(['json']))
     .action((execution: string, options: LogsOptions, self: Command) =>
-      perform(self, async (context) => (await import('../work/logs.js')).logs(context, execution, options)),
+      perform(self, async (context) =>
+        (await import('../work/logs.js')).runLogsCommand(context, execution, options),
+      ),
     );
   addExamples(command, [
     ['logs shop-switchover-x7k2p', 'print the timeline of a run'],

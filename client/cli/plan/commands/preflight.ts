@@ -1,8 +1,13 @@
 import { type Command, Option } from 'commander';
-import { addExamples, collect, outputOption, type Perform } from '../../core/commands/shared.js';
+import {
+  addExamples,
+  collectRepeatedOption,
+  outputOption,
+  type CommandRunner,
+} from '../../core/commands/shared.js';
 import type { PreflightOptions } from '../work/preflight.js';
 
-export function addPreflight(program: Command, perform: Perform): void {
+export function addPreflight(program: Command, perform: CommandRunner): void {
   const command = program
     .command('preflight')
     .summary('test a plan with a server-side dry run')
@@ -10,11 +15,11 @@ export function addPreflight(program: Command, perform: Perform): void {
       "Render every action of a plan and submit it as a server-side dry run, impersonating the plan's ServiceAccount. Nothing is stored, sent or started. Reports requests that would be forbidden or invalid, conflicts with other field managers, and kinds that are not installed. Exits with code 1 if there are problems.",
     )
     .argument('<plan>', 'name of the plan')
-    .option('-p, --param <name=value>', 'set a parameter (repeatable)', collect)
+    .option('-p, --param <name=value>', 'set a parameter (repeatable)', collectRepeatedOption)
     .option(
       '-f, --file <path>',
       'prefer the plan or workflows in this file or directory to those in the cluster',
-      collect,
+      collectRepeatedOption,
     )
     .addOption(new Option('--run-mode <mode>', 'run mode to test').choices(['Planned', 'Emergency', 'Drill']))
     .option('--service-account <name>', 'ServiceAccount to impersonate if the plan does not specify one')
@@ -22,7 +27,9 @@ export function addPreflight(program: Command, perform: Perform): void {
     .option('--strict', 'also exit with code 1 on warnings and on actions that could not be tested')
     .addOption(outputOption())
     .action((plan: string, options: PreflightOptions, self: Command) =>
-      perform(self, async (context) => (await import('../work/preflight.js')).check(context, plan, options)),
+      perform(self, async (context) =>
+        (await import('../work/preflight.js')).runPreflightCommand(context, plan, options),
+      ),
     );
   addExamples(command, [
     ['preflight shop-switchover -p to=site-b', 'check whether a failover would succeed right now'],

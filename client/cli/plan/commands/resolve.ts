@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
-import { addExamples, type Perform, yesOption } from '../../core/commands/shared.js';
+import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import { PAUSE_ANSWERS } from '../pause-answers.js';
 import type { ResolveOptions } from '../work/resolve.js';
 
 /** `drover retry|skip|abort EXECUTION`: resolves a run that is paused after a failure (onFailure: Pause). */
-export function addResolve(program: Command, perform: Perform): void {
+export function addResolve(program: Command, perform: CommandRunner): void {
   for (const answer of ['retry', 'skip', 'abort'] as const) {
     const { summary, effect } = PAUSE_ANSWERS[answer];
     const command = program
@@ -17,7 +17,7 @@ export function addResolve(program: Command, perform: Perform): void {
       .addOption(yesOption())
       .action((execution: string, options: ResolveOptions, self: Command) =>
         perform(self, async (context) =>
-          (await import('../work/resolve.js')).resolve(context, answer, execution, options),
+          (await import('../work/resolve.js')).resolvePausedRun(context, answer, execution, options),
         ),
       );
     addExamples(command, [[`${answer} shop-switchover-x7k2p --stage promote`, summary]]);

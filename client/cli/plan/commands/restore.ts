@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
-import { addExamples, type Perform, yesOption } from '../../core/commands/shared.js';
+import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { RestoreOptions } from '../work/restore.js';
 
-export function addRestore(program: Command, perform: Perform): void {
+export function addRestore(program: Command, perform: CommandRunner): void {
   const command = program
     .command('restore')
     .summary('restore a backup archive into an empty control plane')
@@ -19,7 +19,9 @@ export function addRestore(program: Command, perform: Perform): void {
     )
     .addOption(yesOption())
     .action((file: string, options: RestoreOptions, self: Command) =>
-      perform(self, async (context) => (await import('../work/restore.js')).restore(context, file, options)),
+      perform(self, async (context) =>
+        (await import('../work/restore.js')).runRestoreCommand(context, file, options),
+      ),
     );
   addExamples(command, [
     [

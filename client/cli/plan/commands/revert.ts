@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type Perform, yesOption } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { RevertOptions } from '../work/revert.js';
 
-export function addRevert(program: Command, perform: Perform): void {
+export function addRevert(program: Command, perform: CommandRunner): void {
   const command = program
     .command('revert')
     .summary('undo a run')
@@ -17,7 +17,7 @@ export function addRevert(program: Command, perform: Perform): void {
     .addOption(outputOption())
     .action((execution: string, options: RevertOptions, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/revert.js')).revert(context, execution, options),
+        (await import('../work/revert.js')).runRevertCommand(context, execution, options),
       ),
     );
   addExamples(command, [['revert shop-switchover-x7k2p --watch', 'revert a run and watch the progress']]);

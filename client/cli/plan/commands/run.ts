@@ -1,9 +1,15 @@
 import { type Command, Option } from 'commander';
 import { MODES } from '../../../../api/plan/order/hooks.js';
-import { addExamples, collect, outputOption, type Perform, yesOption } from '../../core/commands/shared.js';
+import {
+  addExamples,
+  collectRepeatedOption,
+  outputOption,
+  type CommandRunner,
+  yesOption,
+} from '../../core/commands/shared.js';
 import type { RunOptions } from '../work/run.js';
 
-export function addRun(program: Command, perform: Perform): void {
+export function addRun(program: Command, perform: CommandRunner): void {
   const command = program
     .command('run')
     .summary('execute a plan')
@@ -11,7 +17,7 @@ export function addRun(program: Command, perform: Perform): void {
       'Execute a plan by creating a DRPlanExecution. Shows what will run and asks for confirmation first.',
     )
     .argument('<plan>', 'name of the plan')
-    .option('-p, --param <name=value>', 'set a parameter for this run (repeatable)', collect)
+    .option('-p, --param <name=value>', 'set a parameter for this run (repeatable)', collectRepeatedOption)
     .option('-w, --watch', 'watch the run until it finishes')
     .addOption(
       new Option('--run-mode <mode>', 'type of run; conditions can read it as runMode').choices([
@@ -32,7 +38,9 @@ export function addRun(program: Command, perform: Perform): void {
     .addOption(yesOption())
     .addOption(outputOption())
     .action((plan: string, options: RunOptions, self: Command) =>
-      perform(self, async (context) => (await import('../work/run.js')).run(context, plan, options)),
+      perform(self, async (context) =>
+        (await import('../work/run.js')).executePlanCommand(context, plan, options),
+      ),
     );
   addExamples(command, [
     ['run shop-switchover --watch', 'execute a plan and watch the progress'],

@@ -1,8 +1,13 @@
 import type { Command } from 'commander';
-import { addExamples, collect, outputOption, type Perform } from '../../core/commands/shared.js';
+import {
+  addExamples,
+  collectRepeatedOption,
+  outputOption,
+  type CommandRunner,
+} from '../../core/commands/shared.js';
 import type { UpgradeOptions } from '../work/upgrade.js';
 
-export function addUpgrade(program: Command, perform: Perform): void {
+export function addUpgrade(program: Command, perform: CommandRunner): void {
   const command = program
     .command('upgrade')
     .summary('check whether it is safe to upgrade now')
@@ -11,10 +16,16 @@ export function addUpgrade(program: Command, perform: Perform): void {
     )
     .option('--check', 'run the check and print the result')
     .option('--to <version>', 'target release, to check a downgrade (default: the version of this CLI)')
-    .option('--keep <build>', 'a build whose workers keep running after the upgrade (repeatable)', collect)
+    .option(
+      '--keep <build>',
+      'a build whose workers keep running after the upgrade (repeatable)',
+      collectRepeatedOption,
+    )
     .addOption(outputOption())
     .action((options: UpgradeOptions, self: Command) =>
-      perform(self, async (context) => (await import('../work/upgrade.js')).upgrade(context, options)),
+      perform(self, async (context) =>
+        (await import('../work/upgrade.js')).runUpgradeCommand(context, options),
+      ),
     );
   addExamples(command, [
     ['upgrade --check', 'check with the CLI of the new release, before installing its components'],

@@ -1,8 +1,13 @@
 import type { Command } from 'commander';
-import { addExamples, collect, outputOption, type Perform } from '../../core/commands/shared.js';
+import {
+  addExamples,
+  collectRepeatedOption,
+  outputOption,
+  type CommandRunner,
+} from '../../core/commands/shared.js';
 import type { ValidateOptions } from '../work/validate.js';
 
-export function addValidate(program: Command, perform: Perform): void {
+export function addValidate(program: Command, perform: CommandRunner): void {
   const command = program
     .command('validate')
     .summary('validate plan, workflow, execution and policy manifests')
@@ -10,13 +15,17 @@ export function addValidate(program: Command, perform: Perform): void {
       'Validate YAML or JSON files as the admission webhook would, without a cluster. Covers workflows, policies, plans (against the workflows in the files) and executions (against their plans). Each problem is reported with its file, line and column. Exits with code 1 if there are errors.',
     )
     .argument('[file...]', 'files, directories, or - for standard input')
-    .option('-f, --file <path>', 'file or directory to validate, as in kubectl (repeatable)', collect)
+    .option(
+      '-f, --file <path>',
+      'file or directory to validate, as in kubectl (repeatable)',
+      collectRepeatedOption,
+    )
     .option('--strict', 'also exit with code 1 on warnings')
     .option('--cluster', 'read referenced objects from the cluster if they are not in the files')
     .addOption(outputOption())
     .action((files: string[], options: ValidateOptions, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/validate.js')).validate(context, files, options),
+        (await import('../work/validate.js')).runValidateCommand(context, files, options),
       ),
     );
   addExamples(command, [

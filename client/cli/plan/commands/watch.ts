@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import type { OutputFormat } from '../../core/output-format.js';
-import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 
-export function addWatch(program: Command, perform: Perform): void {
+export function addWatch(program: Command, perform: CommandRunner): void {
   const command = program
     .command('watch')
     .summary('watch a run until it finishes')
@@ -13,7 +13,7 @@ export function addWatch(program: Command, perform: Perform): void {
     .addOption(outputOption())
     .action((execution: string, options: { output?: OutputFormat }, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/watch.js')).watch(context, execution, options.output),
+        (await import('../work/watch.js')).runWatchCommand(context, execution, options.output),
       ),
     );
   addExamples(command, [

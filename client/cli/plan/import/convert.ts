@@ -1,26 +1,32 @@
 import { ANNOTATIONS, API_VERSION } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
-import { checkObjects } from '../manifests/check.js';
-import { segmentsOf } from '../manifests/locate.js';
+import { validateFileObjects } from '../manifests/check.js';
+import { splitFieldPath } from '../manifests/locate.js';
 import type { DrObject } from '../manifests/objects.js';
-import type { Surroundings } from '../manifests/surroundings.js';
-import type { Edit, Finding, ImportChoices, RuleInput, RuleOutput } from './finding.js';
+import type { ExternalObjects } from '../manifests/surroundings.js';
+import type {
+  ImportEdit,
+  ImportFinding,
+  ImportChoices,
+  ImportRuleInput,
+  ImportRuleOutput,
+} from './finding.js';
 import { importExecution } from './rules-execution.js';
 import { importPlan } from './rules-plan.js';
 import { importWorkflow } from './rules-workflow.js';
-import { isStored, LAST_APPLIED, writtenIn } from './written.js';
+import { isFromCluster, LAST_APPLIED, createSetByUserLookup } from './written.js';
 
 /** An imported object with its findings and its converted form. */
 export interface ImportedObject {
   source: DrObject;
-  findings: Finding[];
-  edits: Edit[];
+  findings: ImportFinding[];
+  edits: ImportEdit[];
   /** The object to apply. Undefined for the record of a past run, which must never be created again. */
   converted: Record<string, unknown> | undefined;
 }
 
 /** bcs-drplan-controller has no policies, so there is nothing to convert. */
-const importPolicy = (): RuleOutput => ({ findings: [], edits: [] });
+const importPolicy = (): ImportRuleOutput => ({ findings: [], edits: [] });
 
 const RULES = {
   DRWorkflow: importWorkflow,
@@ -36,20 +42,20 @@ const RULES = {
 export function importObjects(
   objects: readonly DrObject[],
   choices: ImportChoices,
-  around: Surroundings,
+  external: ExternalObjects,
 ): ImportedObject[] {
   const changed = objects.map((object) => {
-    const written = writtenIn(object.source.value);
-    const input: RuleInput = { object, choices, written, all: objects };
+    const written = createSetByUserLookup(object.source.value);
+    const input: ImportRuleInput = { object, choices, written, all: objects };
     const { findings, edits } = RULES[object.kind](input);
-    return { object, findings, edits, after: { ...object, object: edited(object.object, edits) } };
+    return { object, findings, edits, after: { ...object, object: applyEdits(object.object, edits) } };
   });
-  const checked = checkObjects(
+  const checked = validateFileObjects(
     changed.map(({ after }) => after),
-    around,
+    external,
   );
   return changed.map(({ object, findings, edits, after }, index) => {
-    const blocked = (checked[index]?.problems ?? []).flatMap((problem): Finding[] => {
+    const blocked = (checked[index]?.problems ?? []).flatMap((problem): ImportFinding[] => {
       if (problem.reason === 'WorkflowNotFound') {
         return [{ effect: 'note', code: problem.reason, path: problem.path, message: problem.message }];
       }
@@ -61,12 +67,13 @@ export function importObjects(
         'is not a known field: bcs-drplan-controller pruned it on write, so it never had an effect; remove it';
       return [{ effect: 'note', code: 'UnknownField', path: problem.path, message }];
     });
-    const isRecord = object.kind === 'DRPlanExecution' && (isStored(object.source.value) || hasPhase(object));
+    const isRecord =
+      object.kind === 'DRPlanExecution' && (isFromCluster(object.source.value) || hasPhase(object));
     return {
       source: object,
       findings: isRecord ? findings.filter(({ effect }) => effect !== 'changed') : [...findings, ...blocked],
       edits: isRecord ? [] : edits,
-      converted: isRecord ? undefined : applicable(after.object),
+      converted: isRecord ? undefined : toManifest(after.object),
     };
   });
 }
@@ -74,11 +81,11 @@ export function importObjects(
 const hasPhase = ({ object }: DrObject): boolean =>
   isObject(object.status) && object.status.phase !== undefined;
 
-function edited(object: DrObject['object'], edits: readonly Edit[]): DrObject['object'] {
+function applyEdits(object: DrObject['object'], edits: readonly ImportEdit[]): DrObject['object'] {
   if (edits.length === 0) return object;
   const copy = structuredClone(object);
   for (const edit of edits) {
-    const parent = edit.path.slice(0, -1).reduce<unknown>((node, key) => member(node, key), copy);
+    const parent = edit.path.slice(0, -1).reduce<unknown>((node, key) => getChild(node, key), copy);
     const last = edit.path.at(-1);
     if (!isObject(parent) || typeof last !== 'string') continue;
     if (edit.op === 'remove') delete parent[last];
@@ -87,14 +94,14 @@ function edited(object: DrObject['object'], edits: readonly Edit[]): DrObject['o
   return copy;
 }
 
-function member(node: unknown, key: string | number): unknown {
+function getChild(node: unknown, key: string | number): unknown {
   return typeof node === 'object' && node !== null
     ? (node as Record<string | number, unknown>)[key]
     : undefined;
 }
 
 /** Returns the object as a user would apply it, without the fields that a cluster adds. */
-function applicable({ kind, metadata, spec }: DrObject['object']): Record<string, unknown> {
+function toManifest({ kind, metadata, spec }: DrObject['object']): Record<string, unknown> {
   const {
     [LAST_APPLIED]: _,
     [ANNOTATIONS.trigger]: __,
@@ -116,7 +123,7 @@ function applicable({ kind, metadata, spec }: DrObject['object']): Record<string
 }
 
 /** Returns an object's edits with paths relative to its YAML document. */
-export function documentEdits({ source, edits }: ImportedObject): Edit[] {
-  const base = segmentsOf(source.source.base);
+export function documentEdits({ source, edits }: ImportedObject): ImportEdit[] {
+  const base = splitFieldPath(source.source.base);
   return edits.map((edit) => ({ ...edit, path: [...base, ...edit.path] }));
 }

@@ -8,11 +8,11 @@ import type { DrObject } from '../manifests/objects.js';
  * - `changed`: the conversion handles it;
  * - `note`: informational.
  */
-export type Effect = 'blocked' | 'differs' | 'changed' | 'note';
+export type ImportEffect = 'blocked' | 'differs' | 'changed' | 'note';
 
 /** A difference between bcs-drplan-controller and Drover that affects an object. */
-export interface Finding {
-  effect: Effect;
+export interface ImportFinding {
+  effect: ImportEffect;
   /** Stable CamelCase code. */
   code: string;
   path: string;
@@ -20,7 +20,7 @@ export interface Finding {
 }
 
 /** One change that the conversion makes. */
-export type Edit =
+export type ImportEdit =
   | { op: 'set'; path: readonly (string | number)[]; value: unknown }
   | { op: 'remove'; path: readonly (string | number)[] };
 
@@ -38,17 +38,17 @@ export interface ImportChoices {
  * Whether the user set a value. The CRDs and webhooks of bcs-drplan-controller add defaults that are indistinguishable
  * from user input.
  */
-export type Written = 'yes' | 'no' | 'unknown';
+export type SetByUser = 'yes' | 'no' | 'unknown';
 
-export interface RuleInput {
+export interface ImportRuleInput {
   object: DrObject;
   choices: ImportChoices;
-  written: (path: readonly (string | number)[]) => Written;
+  written: (path: readonly (string | number)[]) => SetByUser;
   /** All imported objects, for rules that span several objects. */
   all: readonly DrObject[];
 }
 
-export interface RuleOutput {
-  findings: Finding[];
-  edits: Edit[];
+export interface ImportRuleOutput {
+  findings: ImportFinding[];
+  edits: ImportEdit[];
 }

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { isDrObject, pickObjects } from '../manifests/objects.js';
-import { NO_SURROUNDINGS } from '../manifests/surroundings.js';
+import { isDrObject, selectDroverObjects } from '../manifests/objects.js';
+import { NO_EXTERNAL_OBJECTS } from '../manifests/surroundings.js';
 import { parseManifests, type ParsedFile } from '../manifests/parse.js';
 import { importObjects, type ImportedObject } from './convert.js';
 import type { ImportChoices } from './finding.js';
@@ -45,11 +45,11 @@ function run(
   choices: ImportChoices = {},
 ): { files: ParsedFile[]; imported: ImportedObject[] } {
   const files = objects.map((one, index) => parseManifests({ file: `f${index}`, text: JSON.stringify(one) }));
-  const picked = pickObjects(
+  const picked = selectDroverObjects(
     files.flatMap((file) => file.objects),
     'default',
   );
-  return { files, imported: importObjects(picked.objects.filter(isDrObject), choices, NO_SURROUNDINGS) };
+  return { files, imported: importObjects(picked.objects.filter(isDrObject), choices, NO_EXTERNAL_OBJECTS) };
 }
 const findings = (one: Loose, choices?: ImportChoices, ...others: Loose[]): string[] =>
   run([one, ...others], choices)
@@ -410,9 +410,9 @@ describe('writing', () => {
       `# who to call: the platform team\nkind: ConfigMap\ndata:\n  x: "1" # keep\n---\napiVersion: ${API}\nkind: DRPlanExecution\nmetadata:\n  name: e\nspec:\n  # the plan\n  planRef:\n    name: p\n  operationType: Execute\n`,
     );
     const parsed = parseManifests({ file, text: await readFile(file, 'utf8') });
-    const { objects } = pickObjects(parsed.objects, 'default');
+    const { objects } = selectDroverObjects(parsed.objects, 'default');
     expect(
-      await rewriteFiles([parsed], importObjects(objects.filter(isDrObject), {}, NO_SURROUNDINGS)),
+      await rewriteFiles([parsed], importObjects(objects.filter(isDrObject), {}, NO_EXTERNAL_OBJECTS)),
     ).toEqual([file]);
     expect(await readFile(file, 'utf8')).toBe(
       `# who to call: the platform team\nkind: ConfigMap\ndata:\n  x: "1" # keep\n---\napiVersion: ${API}\nkind: DRPlanExecution\nmetadata:\n  name: e\nspec:\n  # the plan\n  planRef: p\n  operationType: Execute\n`,

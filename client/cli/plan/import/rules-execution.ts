@@ -1,20 +1,20 @@
 import { FINALIZERS } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
-import type { Effect, RuleInput, RuleOutput } from './finding.js';
+import type { ImportEffect, ImportRuleInput, ImportRuleOutput } from './finding.js';
 
 const UNFINISHED = ['', 'Pending', 'Running', 'Unknown'];
 
 /** Import rules for a DRPlanExecution, as bcs-drplan-controller stores it or as its documentation shows it. */
-export function importExecution({ object: { object, namespace } }: RuleInput): RuleOutput {
-  const out: RuleOutput = { findings: [], edits: [] };
-  const say = (effect: Effect, code: string, path: string, message: string): void =>
+export function importExecution({ object: { object, namespace } }: ImportRuleInput): ImportRuleOutput {
+  const out: ImportRuleOutput = { findings: [], edits: [] };
+  const report = (effect: ImportEffect, code: string, path: string, message: string): void =>
     void out.findings.push({ effect, code, path, message });
   const spec = isObject(object.spec) ? object.spec : {};
 
   if (isObject(spec.planRef)) {
     const { name, namespace: other } = spec.planRef;
     if (typeof other === 'string' && other !== '' && other !== namespace) {
-      say(
+      report(
         'blocked',
         'OtherNamespace',
         'spec.planRef',
@@ -22,7 +22,7 @@ export function importExecution({ object: { object, namespace } }: RuleInput): R
       );
     } else {
       out.edits.push({ op: 'set', path: ['spec', 'planRef'], value: name });
-      say(
+      report(
         'changed',
         'PlanRefShape',
         'spec.planRef',
@@ -33,25 +33,25 @@ export function importExecution({ object: { object, namespace } }: RuleInput): R
   if (spec.operation !== undefined && spec.operationType === undefined) {
     out.edits.push({ op: 'remove', path: ['spec', 'operation'] });
     out.edits.push({ op: 'set', path: ['spec', 'operationType'], value: spec.operation });
-    say(
+    report(
       'changed',
       'OperationName',
       'spec.operation',
       'becomes operationType, as in the bcs-drplan-controller CRDs',
     );
   }
-  importState(object, say);
+  importState(object, report);
   return out;
 }
 
 function importState(
-  object: RuleInput['object']['object'],
-  say: (effect: Effect, code: string, path: string, message: string) => void,
+  object: ImportRuleInput['object']['object'],
+  report: (effect: ImportEffect, code: string, path: string, message: string) => void,
 ): void {
   if (!isObject(object.status)) return;
   const phase = typeof object.status.phase === 'string' ? object.status.phase : '';
   if (phase === 'Canceled') {
-    say(
+    report(
       'note',
       'CancelSpelling',
       'status.phase',
@@ -59,14 +59,14 @@ function importState(
     );
   }
   if (UNFINISHED.includes(phase)) {
-    say(
+    report(
       'differs',
       'Abandoned',
       'status.phase',
       `is ${phase === '' ? 'empty' : phase}: its progress is unknown, so it fails with AbandonedByPreviousController and releases its plan; let it finish under bcs-drplan-controller, or check what it has changed`,
     );
   } else {
-    say(
+    report(
       'note',
       'Record',
       'status',
@@ -75,7 +75,7 @@ function importState(
   }
   const finalizers = object.metadata.finalizers;
   if (Array.isArray(finalizers) && finalizers.includes(FINALIZERS.legacyExecution)) {
-    say(
+    report(
       'note',
       'FinalizerRemoved',
       'metadata.finalizers',

@@ -1,17 +1,17 @@
 import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
-import { show } from '../../../../api/core/fields.js';
-import type { Effect, RuleInput, RuleOutput } from './finding.js';
+import { formatFieldValue } from '../../../../api/core/fields.js';
+import type { ImportEffect, ImportRuleInput, ImportRuleOutput } from './finding.js';
 
-type Loose = Record<string, unknown>;
+type UntypedObject = Record<string, unknown>;
 const listOf = (value: unknown): unknown[] => (Array.isArray(value) ? (value as unknown[]) : []);
 
 /** Import rules for a DRPlan. */
-export function importPlan(input: RuleInput): RuleOutput {
-  const out: RuleOutput = { findings: [], edits: [] };
+export function importPlan(input: ImportRuleInput): ImportRuleOutput {
+  const out: ImportRuleOutput = { findings: [], edits: [] };
   const { object, namespace } = input.object;
-  const spec: Loose = isObject(object.spec) ? object.spec : {};
-  const say = (effect: Effect, code: string, path: string, message: string): void =>
+  const spec: UntypedObject = isObject(object.spec) ? object.spec : {};
+  const report = (effect: ImportEffect, code: string, path: string, message: string): void =>
     void out.findings.push({ effect, code, path, message });
 
   if (!spec.serviceAccountName) {
@@ -19,14 +19,14 @@ export function importPlan(input: RuleInput): RuleOutput {
     const path = 'spec.serviceAccountName';
     if (serviceAccount !== undefined) {
       out.edits.push({ op: 'set', path: ['spec', 'serviceAccountName'], value: serviceAccount });
-      say(
+      report(
         'changed',
         'NoServiceAccount',
         path,
         `becomes ${serviceAccount}: actions run as this ServiceAccount in the plan's namespace, which needs the permissions for them`,
       );
     } else {
-      say(
+      report(
         'differs',
         'NoServiceAccount',
         path,
@@ -34,10 +34,10 @@ export function importPlan(input: RuleInput): RuleOutput {
       );
     }
   }
-  importParams(listOf(spec.globalParams), 'spec.globalParams', say);
+  importParams(listOf(spec.globalParams), 'spec.globalParams', report);
   const graph = listOf(spec.stages).some((stage) => isObject(stage) && listOf(stage.dependsOn).length > 0);
   if (spec.failurePolicy === 'Continue') {
-    say(
+    report(
       'differs',
       'ContinueWorks',
       'spec.failurePolicy',
@@ -45,20 +45,20 @@ export function importPlan(input: RuleInput): RuleOutput {
     );
   }
   for (const [index, stage] of listOf(spec.stages).entries()) {
-    if (isObject(stage)) importStage(stage, `spec.stages[${index}]`, spec, namespace, say);
+    if (isObject(stage)) importStage(stage, `spec.stages[${index}]`, spec, namespace, report);
   }
-  importState(input, say);
+  importState(input, report);
   return out;
 }
 
-type Say = (effect: Effect, code: string, path: string, message: string) => void;
+type ReportFinding = (effect: ImportEffect, code: string, path: string, message: string) => void;
 
-function importParams(params: readonly unknown[], path: string, say: Say): void {
+function importParams(params: readonly unknown[], path: string, report: ReportFinding): void {
   for (const [index, entry] of params.entries()) {
     if (!isObject(entry)) continue;
     const isAbsent = (value: unknown): boolean => value === undefined || value === null;
     if (isAbsent(entry.value) && !isAbsent(entry.default)) {
-      say(
+      report(
         'differs',
         'DefaultCounts',
         `${path}[${index}].default`,
@@ -68,42 +68,48 @@ function importParams(params: readonly unknown[], path: string, say: Say): void 
   }
 }
 
-function importStage(stage: Loose, path: string, spec: Loose, namespace: string, say: Say): void {
+function importStage(
+  stage: UntypedObject,
+  path: string,
+  spec: UntypedObject,
+  namespace: string,
+  report: ReportFinding,
+): void {
   const { failurePolicy, parallel } = stage;
   const workflows = listOf(stage.workflows);
   const planPolicy = spec.failurePolicy ?? 'Stop';
   const where = `${path}.failurePolicy`;
-  const never = 'bcs-drplan-controller stored this field but never read it';
+  const ignoredNote = 'bcs-drplan-controller stored this field but never read it';
   if (parallel === true && workflows.length > 1) {
     if (failurePolicy === 'FailFast') {
-      say(
+      report(
         'note',
         'StageFailFast',
         where,
         'is FailFast: a failed workflow cancels the others, as it always did in bcs-drplan-controller; Stop would let them finish',
       );
     } else {
-      say(
+      report(
         'differs',
         'SiblingsFinish',
         where,
-        `is ${failurePolicy === undefined ? `not set, so it inherits the plan's ${show(planPolicy)}` : show(failurePolicy)}: if a workflow fails, its parallel workflows run to completion; bcs-drplan-controller always canceled them. Use FailFast to keep that behavior`,
+        `is ${failurePolicy === undefined ? `not set, so it inherits the plan's ${formatFieldValue(planPolicy)}` : formatFieldValue(failurePolicy)}: if a workflow fails, its parallel workflows run to completion; bcs-drplan-controller always canceled them. Use FailFast to keep that behavior`,
       );
     }
   } else if (failurePolicy !== undefined && failurePolicy !== planPolicy && failurePolicy !== 'FailFast') {
-    say(
+    report(
       'differs',
       'StagePolicyHeeded',
       where,
-      `is ${show(failurePolicy)}, which overrides the plan's ${show(planPolicy)} for this stage; ${never}`,
+      `is ${formatFieldValue(failurePolicy)}, which overrides the plan's ${formatFieldValue(planPolicy)} for this stage; ${ignoredNote}`,
     );
   }
   for (const [index, use] of workflows.entries()) {
     if (!isObject(use)) continue;
-    importParams(listOf(use.params), `${path}.workflows[${index}].params`, say);
+    importParams(listOf(use.params), `${path}.workflows[${index}].params`, report);
     const ref = isObject(use.workflowRef) ? use.workflowRef : {};
     if (!ref.namespace && namespace !== 'default') {
-      say(
+      report(
         'note',
         'WorkflowNamespace',
         `${path}.workflows[${index}].workflowRef`,
@@ -113,19 +119,22 @@ function importStage(stage: Loose, path: string, spec: Loose, namespace: string,
   }
 }
 
-function importState({ object: { object, name, namespace }, all }: RuleInput, say: Say): void {
+function importState(
+  { object: { object, name, namespace }, all }: ImportRuleInput,
+  report: ReportFinding,
+): void {
   const annotations = isObject(object.metadata.annotations) ? object.metadata.annotations : {};
   if (annotations[ANNOTATIONS.trigger] !== undefined) {
-    say(
+    report(
       'differs',
       'TriggerIgnored',
       `metadata.annotations`,
       `${ANNOTATIONS.trigger} does not start a run; create a DRPlanExecution instead, and remove the annotation`,
     );
   }
-  const status: Loose = isObject(object.status) ? object.status : {};
+  const status: UntypedObject = isObject(object.status) ? object.status : {};
   if (status.phase === 'Executed') {
-    say(
+    report(
       'differs',
       'ExecuteOnce',
       'status.phase',
@@ -133,26 +142,26 @@ function importState({ object: { object, name, namespace }, all }: RuleInput, sa
     );
   }
   if (isObject(status.currentExecution)) {
-    say(
+    report(
       'note',
       'LockHeld',
       'status.currentExecution',
       `refers to "${String(status.currentExecution.name)}"; the lock is released when that execution is found to be finished`,
     );
   }
-  const rows = listOf(status.executionHistory).map((row) => (isObject(row) ? String(row.name) : ''));
-  const again = rows.filter((row, index) => row !== '' && rows.indexOf(row) !== index);
+  const historyNames = listOf(status.executionHistory).map((row) => (isObject(row) ? String(row.name) : ''));
+  const duplicates = historyNames.filter((row, index) => row !== '' && historyNames.indexOf(row) !== index);
   const recreated = all.filter(
     (other) =>
       other.kind === 'DRPlanExecution' &&
       other.namespace === namespace &&
-      rows.includes(other.name) &&
+      historyNames.includes(other.name) &&
       isObject(other.object.spec) &&
       planOf(other.object.spec) === name &&
       !isObject(other.object.status),
   );
-  for (const reused of new Set([...again, ...recreated.map((other) => other.name)])) {
-    say(
+  for (const reused of new Set([...duplicates, ...recreated.map((other) => other.name)])) {
+    report(
       'differs',
       'NameReused',
       'status.executionHistory',
@@ -161,6 +170,6 @@ function importState({ object: { object, name, namespace }, all }: RuleInput, sa
   }
 }
 
-function planOf(spec: Loose): unknown {
+function planOf(spec: UntypedObject): unknown {
   return isObject(spec.planRef) ? spec.planRef.name : spec.planRef;
 }

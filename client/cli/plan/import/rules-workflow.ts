@@ -1,18 +1,18 @@
 import { parseDuration } from '../../../../api/core/duration.js';
 import { isObject } from '../../../../api/core/json.js';
 import { findPlaceholders } from '../../../../api/plan/template/placeholders.js';
-import { textsOf } from '../../../../api/plan/validate/sample.js';
-import type { Edit, Finding, RuleInput, RuleOutput } from './finding.js';
+import { collectStrings } from '../../../../api/plan/validate/sample.js';
+import type { ImportEdit, ImportFinding, ImportRuleInput, ImportRuleOutput } from './finding.js';
 
 const DEFAULT_TIMEOUT_MS = 300_000;
 type Path = readonly (string | number)[];
-type Loose = Record<string, unknown>;
+type UntypedObject = Record<string, unknown>;
 
 const BLOCKS = ['http', 'job', 'localization', 'globalization', 'helmChart', 'subscription', 'resource'];
 
 /** Import rules for a DRWorkflow. */
-export function importWorkflow(input: RuleInput): RuleOutput {
-  const out: RuleOutput = { findings: [], edits: [] };
+export function importWorkflow(input: ImportRuleInput): ImportRuleOutput {
+  const out: ImportRuleOutput = { findings: [], edits: [] };
   const { spec } = input.object.object;
   const actions = isObject(spec) && Array.isArray(spec.actions) ? (spec.actions as unknown[]) : [];
   for (const [index, action] of actions.entries()) {
@@ -20,7 +20,7 @@ export function importWorkflow(input: RuleInput): RuleOutput {
     const at: Path = ['spec', 'actions', index];
     importStep(action, at, input, out);
     if (isObject(action.rollback)) {
-      const rollback: Loose = { ...action.rollback, type: action.rollback.type ?? action.type };
+      const rollback: UntypedObject = { ...action.rollback, type: action.rollback.type ?? action.type };
       importStep(rollback, [...at, 'rollback'], input, out);
     }
   }
@@ -28,7 +28,7 @@ export function importWorkflow(input: RuleInput): RuleOutput {
 }
 
 /** Applies the rules to an action or to its rollback. */
-function importStep(action: Loose, at: Path, input: RuleInput, out: RuleOutput): void {
+function importStep(action: UntypedObject, at: Path, input: ImportRuleInput, out: ImportRuleOutput): void {
   switch (action.type) {
     case 'Job':
       importJob(action, at, input, out);
@@ -44,48 +44,53 @@ function importStep(action: Loose, at: Path, input: RuleInput, out: RuleOutput):
       break;
     default:
   }
-  importTexts(action, at, out);
+  importPlaceholders(action, at, out);
 }
 
-function importJob(action: Loose, at: Path, { choices, written }: RuleInput, out: RuleOutput): void {
+function importJob(
+  action: UntypedObject,
+  at: Path,
+  { choices, written }: ImportRuleInput,
+  out: ImportRuleOutput,
+): void {
   const timeout = typeof action.timeout === 'string' ? action.timeout : undefined;
   const path = [...at, 'timeout'];
   const isDefault = timeout === undefined || parseDuration(timeout) === DEFAULT_TIMEOUT_MS;
   // The user may have chosen five minutes. Once the same value is stored as a default, the two are indistinguishable.
-  const isOwn = timeout !== undefined && written(path) === 'yes';
-  const heeded =
+  const isSetByUser = timeout !== undefined && written(path) === 'yes';
+  const legacyBehavior =
     'bcs-drplan-controller marked a Job Succeeded as soon as it was created, and ignored the timeout';
-  if (isDefault && !isOwn) {
-    const longest = choices.jobTimeout ?? deadlineOf(action);
+  if (isDefault && !isSetByUser) {
+    const longest = choices.jobTimeout ?? timeoutFromJobDeadline(action);
     if (longest !== undefined) {
       out.edits.push({ op: 'set', path, value: longest });
-      say(
+      addFinding(
         out,
         'changed',
         'JobTimeout',
         path,
-        `becomes ${longest}: ${heeded}; in Drover the action waits for the Job`,
+        `becomes ${longest}: ${legacyBehavior}; in Drover the action waits for the Job`,
       );
     } else {
-      say(
+      addFinding(
         out,
         'differs',
         'JobTimeout',
         path,
-        `is 5m: ${heeded}; in Drover the action waits for the Job, and a Job that takes longer is deleted and fails. Set it to the longest time the Job may take`,
+        `is 5m: ${legacyBehavior}; in Drover the action waits for the Job, and a Job that takes longer is deleted and fails. Set it to the longest time the Job may take`,
       );
     }
   } else {
-    say(
+    addFinding(
       out,
       'differs',
       'JobTimeout',
       path,
-      `is ${String(timeout)}: ${heeded}; in Drover a Job that takes longer is deleted and fails`,
+      `is ${String(timeout)}: ${legacyBehavior}; in Drover a Job that takes longer is deleted and fails`,
     );
   }
-  if (isObject(action.retryPolicy) && !isStoredPolicy(action.retryPolicy)) {
-    say(
+  if (isObject(action.retryPolicy) && !isDefaultRetryPolicy(action.retryPolicy)) {
+    addFinding(
       out,
       'differs',
       'JobRetried',
@@ -95,7 +100,7 @@ function importJob(action: Loose, at: Path, { choices, written }: RuleInput, out
   }
   const job = isObject(action.job) ? action.job : {};
   if (hasPlaceholder(job.template)) {
-    say(
+    addFinding(
       out,
       'differs',
       'JobTemplateFilledIn',
@@ -106,7 +111,7 @@ function importJob(action: Loose, at: Path, { choices, written }: RuleInput, out
 }
 
 /** Returns a timeout based on the Job's activeDeadlineSeconds, if that is longer than the stored default. */
-function deadlineOf(action: Loose): string | undefined {
+function timeoutFromJobDeadline(action: UntypedObject): string | undefined {
   const job = isObject(action.job) ? action.job : {};
   const template = isObject(job.template) ? job.template : {};
   const spec = isObject(template.spec) ? template.spec : {};
@@ -116,7 +121,7 @@ function deadlineOf(action: Loose): string | undefined {
     : undefined;
 }
 
-function isStoredPolicy(policy: Loose): boolean {
+function isDefaultRetryPolicy(policy: UntypedObject): boolean {
   return (
     (policy.limit ?? 3) === 3 &&
     parseDuration(typeof policy.interval === 'string' ? policy.interval : '5s') === 5000 &&
@@ -124,19 +129,24 @@ function isStoredPolicy(policy: Loose): boolean {
   );
 }
 
-function importHttp(action: Loose, at: Path, { written }: RuleInput, out: RuleOutput): void {
+function importHttp(
+  action: UntypedObject,
+  at: Path,
+  { written }: ImportRuleInput,
+  out: ImportRuleOutput,
+): void {
   const policy = isObject(action.retryPolicy) ? action.retryPolicy : undefined;
   const path = [...at, 'retryPolicy'];
   if (policy?.limit === 0) {
-    say(
+    addFinding(
       out,
       'differs',
       'NoRetry',
       [...path, 'limit'],
       'is 0, which means one attempt; in bcs-drplan-controller it meant the default of three retries',
     );
-  } else if (policy !== undefined && written(path) !== 'no' && !isStoredPolicy(policy)) {
-    say(
+  } else if (policy !== undefined && written(path) !== 'no' && !isDefaultRetryPolicy(policy)) {
+    addFinding(
       out,
       'differs',
       'ClientErrorsNotRetried',
@@ -146,7 +156,7 @@ function importHttp(action: Loose, at: Path, { written }: RuleInput, out: RuleOu
   }
   const timeout = [...at, 'timeout'];
   if (typeof action.timeout === 'string' && parseDuration(action.timeout) !== DEFAULT_TIMEOUT_MS) {
-    say(
+    addFinding(
       out,
       'note',
       'HttpTimeout',
@@ -156,7 +166,7 @@ function importHttp(action: Loose, at: Path, { written }: RuleInput, out: RuleOu
   }
 }
 
-function importObject(action: Loose, at: Path, input: RuleInput, out: RuleOutput): void {
+function importObject(action: UntypedObject, at: Path, input: ImportRuleInput, out: ImportRuleOutput): void {
   const field = {
     Localization: 'localization',
     Globalization: 'globalization',
@@ -179,9 +189,15 @@ function importObject(action: Loose, at: Path, input: RuleInput, out: RuleOutput
         : action.type === 'Subscription'
           ? 'bcs-drplan-controller tried to create the Subscription and failed'
           : 'early releases of bcs-drplan-controller created a Localization instead';
-    say(out, 'differs', 'PatchWorks', where, `is Patch, which patches the object in Drover; ${before}`);
+    addFinding(
+      out,
+      'differs',
+      'PatchWorks',
+      where,
+      `is Patch, which patches the object in Drover; ${before}`,
+    );
   } else if (operation === 'Delete' && action.type !== 'KubernetesResource') {
-    say(
+    addFinding(
       out,
       'differs',
       'DeleteWorks',
@@ -193,7 +209,7 @@ function importObject(action: Loose, at: Path, input: RuleInput, out: RuleOutput
     action.type === 'Subscription' &&
     hasPlaceholder([block.subscribers, isObject(block.spec) ? block.spec.subscribers : undefined])
   ) {
-    say(
+    addFinding(
       out,
       'differs',
       'SubscribersFilledIn',
@@ -206,7 +222,7 @@ function importObject(action: Loose, at: Path, input: RuleInput, out: RuleOutput
     action.type === 'Subscription' &&
     action.waitReady === true
   ) {
-    say(
+    addFinding(
       out,
       'differs',
       'PerClusterNames',
@@ -217,9 +233,15 @@ function importObject(action: Loose, at: Path, input: RuleInput, out: RuleOutput
   if (action.type === 'Localization') importOverride(block, [...at, field], operation, input, out);
 }
 
-function importOverride(block: Loose, at: Path, operation: string, input: RuleInput, out: RuleOutput): void {
+function importOverride(
+  block: UntypedObject,
+  at: Path,
+  operation: string,
+  input: ImportRuleInput,
+  out: ImportRuleOutput,
+): void {
   const nested = isObject(block.spec);
-  const body: Loose = isObject(block.spec) ? block.spec : block;
+  const body: UntypedObject = isObject(block.spec) ? block.spec : block;
   const base = nested ? [...at, 'spec'] : at;
   if (operation === 'Delete') return;
   if (body.overridePolicy === 'ApplyLater') {
@@ -242,32 +264,32 @@ function importOverride(block: Loose, at: Path, operation: string, input: RuleIn
 
 function dropDefault(
   path: Path,
-  { choices, written }: RuleInput,
-  out: RuleOutput,
+  { choices, written }: ImportRuleInput,
+  out: ImportRuleOutput,
   text: { code: string; changed: string; kept: string },
 ): void {
   const author = written(path);
   if (author === 'no' || (author === 'unknown' && choices.dropStoredDefaults === true)) {
     out.edits.push({ op: 'remove', path });
-    say(out, 'changed', text.code, path, text.changed);
+    addFinding(out, 'changed', text.code, path, text.changed);
   } else {
-    say(out, 'differs', text.code, path, text.kept);
+    addFinding(out, 'differs', text.code, path, text.kept);
   }
 }
 
-const FOREIGN = /\{\{[^{}]*\}\}/g;
+const GO_TEMPLATE_PATTERN = /\{\{[^{}]*\}\}/g;
 
-function importTexts(action: Loose, at: Path, out: RuleOutput): void {
+function importPlaceholders(action: UntypedObject, at: Path, out: ImportRuleOutput): void {
   for (const field of BLOCKS) {
     const path = [...at, field];
-    const texts = textsOf(action[field]);
+    const texts = collectStrings(action[field]);
     const foreign = new Set<string>();
     let dashed: string | undefined;
     let named = false;
     for (const text of texts) {
       const { placeholders } = findPlaceholders(text);
       const taken = new Set(placeholders.map((one) => one.text));
-      for (const [found] of text.matchAll(FOREIGN)) if (!taken.has(found)) foreign.add(found);
+      for (const [found] of text.matchAll(GO_TEMPLATE_PATTERN)) if (!taken.has(found)) foreign.add(found);
       for (const { text: written, reference } of placeholders) {
         if (reference.kind === 'param' && written.startsWith('$(') && /[_-]/.test(reference.name))
           dashed ??= written;
@@ -276,7 +298,7 @@ function importTexts(action: Loose, at: Path, out: RuleOutput): void {
     }
     const [first] = foreign;
     if (first !== undefined) {
-      say(
+      addFinding(
         out,
         'differs',
         'ForeignTemplate',
@@ -285,7 +307,7 @@ function importTexts(action: Loose, at: Path, out: RuleOutput): void {
       );
     }
     if (dashed !== undefined) {
-      say(
+      addFinding(
         out,
         'differs',
         'PlaceholderFilledIn',
@@ -294,7 +316,7 @@ function importTexts(action: Loose, at: Path, out: RuleOutput): void {
       );
     }
     if (named)
-      say(
+      addFinding(
         out,
         'differs',
         'PlanNameFilledIn',
@@ -305,19 +327,19 @@ function importTexts(action: Loose, at: Path, out: RuleOutput): void {
 }
 
 const hasPlaceholder = (value: unknown): boolean =>
-  textsOf(value).some((text) => findPlaceholders(text).placeholders.length > 0);
+  collectStrings(value).some((text) => findPlaceholders(text).placeholders.length > 0);
 
-function say(
-  out: { findings: Finding[]; edits: Edit[] },
-  effect: Finding['effect'],
+function addFinding(
+  out: { findings: ImportFinding[]; edits: ImportEdit[] },
+  effect: ImportFinding['effect'],
   code: string,
   path: Path,
   message: string,
 ): void {
-  out.findings.push({ effect, code, path: pathText(path), message });
+  out.findings.push({ effect, code, path: formatImportPath(path), message });
 }
 
-export function pathText(path: Path): string {
+export function formatImportPath(path: Path): string {
   return path.reduce<string>(
     (text, segment) =>
       typeof segment === 'number' ? `${text}[${segment}]` : text === '' ? segment : `${text}.${segment}`,

@@ -1,7 +1,7 @@
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Document, isCollection, stringify } from 'yaml';
-import { shorten } from '../../../../api/plan/naming.js';
+import { shortenDnsLabel } from '../../../../api/plan/naming.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ParsedFile } from '../manifests/parse.js';
 import { documentEdits, type ImportedObject } from './convert.js';
@@ -22,9 +22,9 @@ export async function writeConverted(folder: string, objects: readonly ImportedO
     // File names come from the objects, so they are sanitized to prevent path traversal.
     const file = join(
       folder,
-      shorten(namespace, 63),
+      shortenDnsLabel(namespace, 63),
       part,
-      `${kind.toLowerCase()}-${shorten(name, 100)}.yaml`,
+      `${kind.toLowerCase()}-${shortenDnsLabel(name, 100)}.yaml`,
     );
     await mkdir(dirname(file), { recursive: true });
     await writeFile(file, stringify(converted, { lineWidth: 0, aliasDuplicateObjects: false }), {
@@ -53,7 +53,7 @@ export async function rewriteFiles(
   for (const file of files) {
     const here = objects.filter(({ source, edits }) => source.source.file === file.file && edits.length > 0);
     if (here.length === 0) continue;
-    for (const object of here) edit(object.source.source.document, object);
+    for (const object of here) applyEdits(object.source.source.document, object);
     const text = file.documents.map((document) => document.toString({ lineWidth: 0 })).join('');
     const temporary = `${file.file}.${process.pid}.tmp`;
     await writeFile(temporary, text, { flag: 'wx' });
@@ -63,7 +63,7 @@ export async function rewriteFiles(
   return written;
 }
 
-function edit(document: Document, object: ImportedObject): void {
+function applyEdits(document: Document, object: ImportedObject): void {
   for (const change of documentEdits(object)) {
     const path = [...change.path];
     if (change.op === 'remove') document.deleteIn(path);

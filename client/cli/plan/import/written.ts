@@ -1,11 +1,11 @@
 import { isObject, parseJson } from '../../../../api/core/json.js';
-import type { Written } from './finding.js';
+import type { SetByUser } from './finding.js';
 
 /** The annotation in which kubectl records what the user applied, without any defaults added later. */
 export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
 /** Reports whether an object was read from a cluster, in which case it may contain defaults. */
-export function isStored(object: Record<string, unknown>): boolean {
+export function isFromCluster(object: Record<string, unknown>): boolean {
   const metadata = isObject(object.metadata) ? object.metadata : {};
   return typeof metadata.uid === 'string' || typeof metadata.resourceVersion === 'string';
 }
@@ -15,9 +15,11 @@ export function isStored(object: Record<string, unknown>): boolean {
  * For an object from a cluster, kubectl's last-applied annotation decides. Without that annotation, the result is
  * unknown.
  */
-export function writtenIn(object: Record<string, unknown>): (path: readonly (string | number)[]) => Written {
-  if (!isStored(object)) return () => 'yes';
-  const applied = appliedOf(object);
+export function createSetByUserLookup(
+  object: Record<string, unknown>,
+): (path: readonly (string | number)[]) => SetByUser {
+  if (!isFromCluster(object)) return () => 'yes';
+  const applied = readLastApplied(object);
   if (applied === undefined) return () => 'unknown';
   return (path) => {
     let node: unknown = applied;
@@ -30,7 +32,7 @@ export function writtenIn(object: Record<string, unknown>): (path: readonly (str
   };
 }
 
-function appliedOf(object: Record<string, unknown>): unknown {
+function readLastApplied(object: Record<string, unknown>): unknown {
   const metadata = isObject(object.metadata) ? object.metadata : {};
   const annotations = isObject(metadata.annotations) ? metadata.annotations : {};
   const text = annotations[LAST_APPLIED];

@@ -14,7 +14,7 @@ export interface KubeEvent {
   metadata: { creationTimestamp?: string };
 }
 
-export async function readEvents(kube: KubeClient, execution: DRPlanExecution): Promise<LogEntry[]> {
+export async function readExecutionEvents(kube: KubeClient, execution: DRPlanExecution): Promise<LogEntry[]> {
   const { namespace = 'default', name, uid } = execution.metadata;
   const list = await kube.list<KubeEvent>(
     { apiVersion: 'v1', kind: 'Event' },

@@ -6,21 +6,21 @@ import type { LogEntry } from './entry.js';
 const TAIL_BYTES = 16 << 20;
 
 /** Reads the bridge and worker log lines that contain one of the markers: a run's UID or workflow ID. */
-export async function readLogFiles(folder: string, marks: readonly string[]): Promise<LogEntry[]> {
+export async function readLogFiles(folder: string, markers: readonly string[]): Promise<LogEntry[]> {
   const sources = ['bridge', 'worker'] as const;
   const entries = await Promise.all(
     sources.map(async (source) => {
-      const text = await tailOf(join(folder, `${source}.log`));
+      const text = await readTail(join(folder, `${source}.log`));
       return text
         .split('\n')
-        .filter((line) => marks.some((mark) => line.includes(mark)))
+        .filter((line) => markers.some((marker) => line.includes(marker)))
         .flatMap((line) => logLineEntry(line, source));
     }),
   );
   return entries.flat();
 }
 
-async function tailOf(path: string): Promise<string> {
+async function readTail(path: string): Promise<string> {
   let file;
   try {
     file = await open(path, 'r');
@@ -40,7 +40,7 @@ async function tailOf(path: string): Promise<string> {
 }
 
 /** Fields that are on every line, or that only repeat the markers. */
-const BOOKKEEPING = new Set(
+const OMITTED_FIELDS = new Set(
   'level time msg pid hostname name component object uid runId workflowId'.split(' '),
 );
 
@@ -56,20 +56,20 @@ export function logLineEntry(line: string, source: 'bridge' | 'worker'): LogEntr
   if (Number.isNaN(when.getTime())) return [];
   const message = typeof fields['msg'] === 'string' ? fields['msg'] : '';
   const rest = Object.entries(fields)
-    .filter(([key, value]) => !BOOKKEEPING.has(key) && value !== undefined && value !== null)
-    .map(([key, value]) => `${key}=${key === 'err' ? messageOf(value) : short(value)}`);
+    .filter(([key, value]) => !OMITTED_FIELDS.has(key) && value !== undefined && value !== null)
+    .map(([key, value]) => `${key}=${key === 'err' ? messageOf(value) : truncateValue(value)}`);
   return [
     {
       time: when.toISOString(),
       source,
-      level: levelOf(fields['level']),
+      level: parseLevel(fields['level']),
       subject: typeof fields['object'] === 'string' ? fields['object'] : source,
       text: [message, ...rest].join(' ').trim(),
     },
   ];
 }
 
-function levelOf(level: unknown): LogEntry['level'] {
+function parseLevel(level: unknown): LogEntry['level'] {
   const WARN = 40;
   const ERROR = 50;
   if (typeof level === 'number') return level >= ERROR ? 'error' : level >= WARN ? 'warn' : 'info';
@@ -77,7 +77,7 @@ function levelOf(level: unknown): LogEntry['level'] {
   return word === 'error' || word === 'fatal' ? 'error' : word.startsWith('warn') ? 'warn' : 'info';
 }
 
-const short = (value: unknown): string => {
+const truncateValue = (value: unknown): string => {
   const text = typeof value === 'string' ? value : JSON.stringify(value);
   const MAX = 200;
   return text.length > MAX ? `${text.slice(0, MAX)}…` : text;
@@ -85,5 +85,5 @@ const short = (value: unknown): string => {
 
 function messageOf(error: unknown): string {
   const message = (error as { message?: unknown }).message;
-  return typeof message === 'string' ? message : short(error);
+  return typeof message === 'string' ? message : truncateValue(error);
 }

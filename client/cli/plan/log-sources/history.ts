@@ -2,9 +2,9 @@ import type { Client } from '@temporalio/client';
 import { isGrpcServiceError, WorkflowNotFoundError } from '@temporalio/client';
 import { defaultPayloadConverter, type Payload } from '@temporalio/common';
 import { isObject } from '../../../../api/core/json.js';
-import { historyPages, type HistoryEvent } from '../../../runs/history-pages.js';
+import { readHistoryPages, type HistoryEvent } from '../../../runs/history-pages.js';
 import type { LogEntry } from './entry.js';
-import { openHistory } from './open-history.js';
+import { decryptHistory } from './open-history.js';
 
 type Failure = NonNullable<NonNullable<HistoryEvent['activityTaskFailedEventAttributes']>['failure']>;
 
@@ -18,45 +18,45 @@ export interface HistoryReader {
 export function createHistoryReader(client: Client): HistoryReader {
   const closed = new Map<string, LogEntry[]>();
 
-  async function one(
+  async function readWorkflow(
     workflowId: string,
     label: string,
   ): Promise<{ entries: LogEntry[]; children: readonly string[] }> {
     const known = closed.get(workflowId);
     if (known !== undefined) return { entries: known, children: [] };
     const converter = client.options.loadedDataConverter;
-    const story = createStory(label);
-    const told: LogEntry[] = [];
-    for await (const events of historyPages(client, { workflowId })) {
-      await openHistory(events, converter);
-      told.push(...story.read(events));
+    const parser = createHistoryParser(label);
+    const parsed: LogEntry[] = [];
+    for await (const events of readHistoryPages(client, { workflowId })) {
+      await decryptHistory(events, converter);
+      parsed.push(...parser.read(events));
     }
     const description = await client.workflow.getHandle(workflowId).describe();
-    await openHistory(description.raw, converter);
+    await decryptHistory(description.raw, converter);
     const pending = (description.raw.pendingActivities ?? []).flatMap((activity) => {
       const id = activity.activityId ?? '';
-      const attempt = attemptReport(story.activity(id) ?? { name: 'activity', id }, activity);
+      const attempt = attemptReport(parser.activity(id) ?? { name: 'activity', id }, activity);
       if (attempt === undefined) return [];
       return entry(timeOf(activity.lastStartedTime) ?? timeOf(activity.scheduledTime), label, attempt);
     });
-    const entries = [...told, ...pending];
+    const entries = [...parsed, ...pending];
     if (label !== '' && description.status.name !== 'RUNNING') closed.set(workflowId, entries);
-    return { entries, children: story.children };
+    return { entries, children: parser.children };
   }
 
   return {
     async read(workflowId, stages) {
       try {
-        const run = await one(workflowId, '');
+        const run = await readWorkflow(workflowId, '');
         const entries = [...run.entries];
         // Sequential, because a run can have 200 stages, each with a long history.
         for (const child of run.children) {
-          const stage = await one(child, `${stageNameOf(child, stages)}/`).catch(unlessGone);
+          const stage = await readWorkflow(child, `${stageNameOf(child, stages)}/`).catch(ignoreNotFound);
           entries.push(...(stage?.entries ?? []));
         }
         return entries;
       } catch (error) {
-        return unlessGone(error);
+        return ignoreNotFound(error);
       }
     },
   };
@@ -68,7 +68,7 @@ function stageNameOf(workflowId: string, stages: readonly string[]): string {
   return stages[Number(last.slice(1))] ?? last;
 }
 
-function unlessGone(error: unknown): undefined {
+function ignoreNotFound(error: unknown): undefined {
   if (error instanceof WorkflowNotFoundError) return undefined;
   const NOT_FOUND = 5;
   if (isGrpcServiceError(error) && Number(error.code) === NOT_FOUND) return undefined;
@@ -76,7 +76,7 @@ function unlessGone(error: unknown): undefined {
 }
 
 /** Converts a workflow history to log entries, page by page. */
-export interface Story {
+export interface HistoryParser {
   /** Returns the entries for the next page. */
   read: (events: readonly HistoryEvent[]) => LogEntry[];
   /** IDs of the child workflows started so far. */
@@ -89,7 +89,7 @@ export interface Story {
  * Reports what the status does not show: retries and their causes, failures, timeouts, signals and cancellations. Steps
  * that succeeded on the first attempt are omitted, because the status has them.
  */
-export function createStory(label: string): Story {
+export function createHistoryParser(label: string): HistoryParser {
   const scheduled = new Map<string, Activity>();
   const children: string[] = [];
   return {
@@ -97,9 +97,9 @@ export function createStory(label: string): Story {
       events.flatMap((event) => {
         const child = event.childWorkflowExecutionStartedEventAttributes?.workflowExecution?.workflowId;
         if (child) children.push(child);
-        const activity = scheduledBy(event);
+        const activity = getScheduledActivity(event);
         if (activity !== undefined) scheduled.set(String(event.eventId), activity);
-        const report = reportOf(event, scheduled);
+        const report = describeEvent(event, scheduled);
         return report === undefined ? [] : entry(timeOf(event.eventTime), label, report);
       }),
     children,
@@ -115,7 +115,7 @@ interface Activity {
   id: string;
 }
 
-function scheduledBy({
+function getScheduledActivity({
   activityTaskScheduledEventAttributes: scheduled,
   userMetadata,
 }: HistoryEvent): Activity | undefined {
@@ -147,7 +147,7 @@ function attemptReport(
   };
 }
 
-function reportOf(event: HistoryEvent, names: Map<string, Activity>): Report | undefined {
+function describeEvent(event: HistoryEvent, names: Map<string, Activity>): Report | undefined {
   const activityOf = (id: unknown): Activity => names.get(String(id)) ?? { name: 'activity', id: String(id) };
   const nameOf = (id: unknown): string => activityOf(id).name;
   const started = event.activityTaskStartedEventAttributes;
@@ -168,9 +168,13 @@ function reportOf(event: HistoryEvent, names: Map<string, Activity>): Report | u
       text: `timed out: ${failureText(timedOut.failure)}`,
     };
   }
-  const cancelAsked = event.activityTaskCancelRequestedEventAttributes;
-  if (cancelAsked) {
-    return { level: 'warn', subject: nameOf(cancelAsked.scheduledEventId), text: 'cancellation requested' };
+  const cancelRequested = event.activityTaskCancelRequestedEventAttributes;
+  if (cancelRequested) {
+    return {
+      level: 'warn',
+      subject: nameOf(cancelRequested.scheduledEventId),
+      text: 'cancellation requested',
+    };
   }
   const signaled = event.workflowExecutionSignaledEventAttributes;
   if (signaled) {

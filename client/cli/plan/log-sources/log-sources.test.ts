@@ -7,7 +7,7 @@ import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { entryKey, sortEntries } from './entry.js';
 import { eventEntry } from './events.js';
 import { logLineEntry, readLogFiles } from './files.js';
-import { createStory } from './history.js';
+import { createHistoryParser } from './history.js';
 import { statusEntries } from './status.js';
 
 const at = (second: number): string => `2026-01-01T10:00:0${second}Z`;
@@ -132,7 +132,7 @@ describe('entries from a history', () => {
   const failure = { message: 'Activity task failed', cause: { message: 'POST http://x answered 503' } };
 
   it('report retries with the previous failure, under the action name', () => {
-    const entries = createStory('s0/').read([
+    const entries = createHistoryParser('s0/').read([
       event(5, {
         activityTaskScheduledEventAttributes: { activityType: { name: 'http' }, activityId: '5' },
         userMetadata: { summary: defaultPayloadConverter.toPayload('switch-dns') },
@@ -155,7 +155,7 @@ describe('entries from a history', () => {
   });
 
   it('omit first attempts, and report signals with their payloads', () => {
-    const entries = createStory('').read([
+    const entries = createHistoryParser('').read([
       event(5, { activityTaskScheduledEventAttributes: { activityType: { name: 'http' } } }),
       event(6, { activityTaskStartedEventAttributes: { scheduledEventId: 5 as never, attempt: 1 } }),
       event(8, {

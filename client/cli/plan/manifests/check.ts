@@ -1,12 +1,12 @@
-import { unknownFieldsIn } from '../../../../api/core/unknown-fields.js';
+import { findUnknownFields } from '../../../../api/core/unknown-fields.js';
 import type { Problem } from '../../../../api/core/problem.js';
 import { unknownFields } from '../../../../api/plan/validate/index.js';
 import { createFileSet } from './file-set.js';
-import { checkIdentity } from './identity.js';
+import { validateObjectIdentity } from './identity.js';
 import { type FileObject, isDrObject } from './objects.js';
-import { type LocatedProblem, placeProblem } from './place-problem.js';
-import { createCheck } from './rules.js';
-import type { Surroundings } from './surroundings.js';
+import { type LocatedProblem, locateProblem } from './place-problem.js';
+import { createManifestValidator } from './rules.js';
+import type { ExternalObjects } from './surroundings.js';
 
 /** An object with its validation problems. */
 export interface CheckedObject {
@@ -23,12 +23,15 @@ export interface CheckedObject {
  * plans, and other kinds against their schemas. Every problem has a file location. A problem in a workflow that a plan
  * uses is located in the workflow's file.
  */
-export function checkObjects(objects: readonly FileObject[], around: Surroundings): CheckedObject[] {
-  const files = createFileSet(objects, around);
-  const check = createCheck(objects, files, around);
+export function validateFileObjects(
+  objects: readonly FileObject[],
+  external: ExternalObjects,
+): CheckedObject[] {
+  const files = createFileSet(objects, external);
+  const check = createManifestValidator(objects, files, external);
   return objects.map((entry) => {
     const { kind, namespace, name, source } = entry;
-    const found = [...checkIdentity(entry, files.find(kind, namespace, name)), ...check(entry)];
+    const found = [...validateObjectIdentity(entry, files.find(kind, namespace, name)), ...check(entry)];
     // An object that is too deep to validate is also too deep to scan for unknown fields.
     if (!found.some(({ reason }) => reason === 'TooComplex')) found.push(...unknownFieldsOf(entry));
     return {
@@ -37,7 +40,7 @@ export function checkObjects(objects: readonly FileObject[], around: Surrounding
       name,
       file: source.file,
       line: source.locate('').line,
-      problems: found.map((problem) => placeProblem(entry, problem, files)),
+      problems: found.map((problem) => locateProblem(entry, problem, files)),
     };
   });
 }
@@ -45,4 +48,4 @@ export function checkObjects(objects: readonly FileObject[], around: Surrounding
 const unknownFieldsOf = (entry: FileObject): Problem[] =>
   isDrObject(entry)
     ? unknownFields(entry.kind, entry.object.spec)
-    : unknownFieldsIn(entry.descriptor.spec, entry.object.spec, 'spec');
+    : findUnknownFields(entry.descriptor.spec, entry.object.spec, 'spec');

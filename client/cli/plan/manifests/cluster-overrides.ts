@@ -1,14 +1,14 @@
 import { isObject } from '../../../../api/core/json.js';
 import { errorsOf } from '../../../../api/core/problem.js';
-import { feedKey, needsTarget } from '../../../../api/plan/actions/override-effect.js';
+import { feedKey, needsOverrideTarget } from '../../../../api/plan/actions/override-effect.js';
 import type { OverrideSources } from '../../../../api/plan/actions/override-effect.js';
 import type { DRPlan } from '../../../../api/plan/types.js';
-import { validatePlan, writtenOverrides } from '../../../../api/plan/validate/index.js';
+import { validatePlan, listPlanOverrides } from '../../../../api/plan/validate/index.js';
 import type { WorkflowLookup, WrittenOverride } from '../../../../api/plan/validate/index.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
 import { readOverrideSources } from '../../../../activities/plan/actions/clusternet/override-sources.js';
-import type { SourcesOf } from './override-sources.js';
+import type { OverrideSourceLookup } from './override-sources.js';
 
 /** Maximum number of feeds that one command reads. */
 const MAX_FEEDS = 200;
@@ -19,13 +19,13 @@ export async function findOverrideSources(
   kube: KubeClient,
   plans: readonly DRPlan[],
   workflow: WorkflowLookup,
-): Promise<SourcesOf> {
+): Promise<OverrideSourceLookup> {
   const wanted = new Map<string, WrittenOverride>();
   for (const plan of plans) {
     if (errorsOf(validatePlan(plan, workflow)).length > 0) continue;
-    for (const override of writtenOverrides(plan, workflow)) {
+    for (const override of listPlanOverrides(plan, workflow)) {
       const { feed } = override.spec;
-      const matters = isObject(feed) && feed.kind !== 'HelmChart' && needsTarget(override.spec);
+      const matters = isObject(feed) && feed.kind !== 'HelmChart' && needsOverrideTarget(override.spec);
       if (matters) wanted.set(sourceKey(override), override);
     }
   }

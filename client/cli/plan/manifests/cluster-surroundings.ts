@@ -3,20 +3,20 @@ import type { KubeClient } from '../../../../kube/client.js';
 import { findFieldProblems } from './cluster-fields.js';
 import { findOverrideSources } from './cluster-overrides.js';
 import type { FileObject } from './objects.js';
-import { fetchReferenced } from './referenced.js';
-import type { Surroundings } from './surroundings.js';
+import { fetchReferencedObjects } from './referenced.js';
+import type { ExternalObjects } from './surroundings.js';
 
 /**
  * Reads from the cluster the referenced objects that are not in the files.
  *
  * @param accounts the ServiceAccounts in the files, as `namespace/name`
  */
-export async function surroundingsIn(
+export async function loadExternalObjects(
   kube: KubeClient,
   objects: readonly FileObject[],
   accounts: ReadonlySet<string> = new Set(),
-): Promise<Surroundings> {
-  const { plans, workflows, workflow } = await fetchReferenced(kube, objects);
+): Promise<ExternalObjects> {
+  const { plans, workflows, workflow } = await fetchReferencedObjects(kube, objects);
   const written = objects.flatMap(({ kind, object }) =>
     kind === 'DRPlan' ? [object as unknown as DRPlan] : [],
   );

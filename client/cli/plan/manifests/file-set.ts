@@ -1,6 +1,6 @@
 import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
 import type { FileObject } from './objects.js';
-import type { Surroundings } from './surroundings.js';
+import type { ExternalObjects } from './surroundings.js';
 
 /** Indexes the objects in files by name. If two have the same name, the first wins. */
 export interface FileSet {
@@ -13,7 +13,7 @@ export interface FileSet {
 
 export function createFileSet(
   objects: readonly FileObject[],
-  around: Pick<Surroundings, 'workflow' | 'plan'>,
+  external: Pick<ExternalObjects, 'workflow' | 'plan'>,
 ): FileSet {
   const byKey = new Map<string, FileObject>();
   const keyOf = (kind: string, namespace: string, name: string): string => `${kind}/${namespace}/${name}`;
@@ -26,8 +26,8 @@ export function createFileSet(
     find,
     workflow: (namespace, name) =>
       (find('DRWorkflow', namespace, name)?.object as DRWorkflow | undefined) ??
-      around.workflow(namespace, name),
+      external.workflow(namespace, name),
     plan: (namespace, name) =>
-      (find('DRPlan', namespace, name)?.object as DRPlan | undefined) ?? around.plan(namespace, name),
+      (find('DRPlan', namespace, name)?.object as DRPlan | undefined) ?? external.plan(namespace, name),
   };
 }

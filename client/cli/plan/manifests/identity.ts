@@ -8,17 +8,17 @@ import type { FileObject } from './objects.js';
  *
  * @param first the first object in the files with the same kind and name
  */
-export function checkIdentity(entry: FileObject, first: FileObject | undefined): Problem[] {
+export function validateObjectIdentity(entry: FileObject, first: FileObject | undefined): Problem[] {
   const { source, kind, descriptor } = entry;
   const { apiVersion } = source.value;
-  const wanted = `${descriptor.group}/${descriptor.version}`;
+  const expected = `${descriptor.group}/${descriptor.version}`;
   const metadata = isObject(source.value.metadata) ? source.value.metadata : {};
   const problems: Problem[] = [];
   const fail = (path: string, reason: string, message: string): void =>
     void problems.push({ severity: 'error', path, reason, message });
-  if (apiVersion !== wanted) {
+  if (apiVersion !== expected) {
     const found = typeof apiVersion === 'string' ? JSON.stringify(apiVersion.slice(0, 100)) : 'not a string';
-    fail('apiVersion', 'InvalidField', `is ${found}; a ${kind} must have ${wanted}`);
+    fail('apiVersion', 'InvalidField', `is ${found}; a ${kind} must have ${expected}`);
   }
   const { name, generateName, namespace } = metadata;
   if (typeof name === 'string' && name !== '')

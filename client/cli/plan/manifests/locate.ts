@@ -2,16 +2,16 @@ import { isAlias, isMap, isScalar, isSeq, Scalar } from 'yaml';
 import type { Document } from 'yaml';
 
 /** A 1-based position in a file. */
-export interface Position {
+export interface FilePosition {
   line: number;
   column: number;
 }
 
 /** Converts a text offset to a position. */
-export type PositionOf = (offset: number) => Position;
+export type OffsetToPosition = (offset: number) => FilePosition;
 
 /** Splits a field path such as `spec.stages[2].params["a b"]` into segments. */
-export function segmentsOf(path: string): (string | number)[] {
+export function splitFieldPath(path: string): (string | number)[] {
   const pattern = /\[(\d+)\]|\[("(?:[^"\\]|\\.)*")\]|([^.[\]]+)/y;
   const segments: (string | number)[] = [];
   let at = 0;
@@ -34,12 +34,12 @@ export function segmentsOf(path: string): (string | number)[] {
  * `line N` refers to a line of the field's value. If the value is a literal block, the position is that line in the
  * file.
  */
-export function locate(
+export function locateField(
   document: Document,
   path: readonly (string | number)[],
-  positionOf: PositionOf,
+  positionOf: OffsetToPosition,
   message = '',
-): Position {
+): FilePosition {
   let node: unknown = document.contents;
   let offset = offsetOf(node) ?? 0;
   for (const segment of path) {

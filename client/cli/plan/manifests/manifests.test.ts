@@ -5,14 +5,14 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import { KINDS } from '../../../../api/kinds.js';
-import { checkObjects } from './check.js';
-import { segmentsOf } from './locate.js';
-import { pickObjects } from './objects.js';
-import { sourcesInFiles } from './override-sources.js';
+import { validateFileObjects } from './check.js';
+import { splitFieldPath } from './locate.js';
+import { selectDroverObjects } from './objects.js';
+import { findOverrideSourcesInFiles } from './override-sources.js';
 import { parseManifests } from './parse.js';
 import type { LocatedProblem } from './place-problem.js';
-import { readSources, readStdin } from './sources.js';
-import { NO_SURROUNDINGS } from './surroundings.js';
+import { readManifestSources, readStdin } from './sources.js';
+import { NO_EXTERNAL_OBJECTS } from './surroundings.js';
 
 const WORKFLOW = `apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
@@ -52,9 +52,9 @@ spec:
 function check(...texts: string[]): { problems: LocatedProblem[]; brief: string[]; faults: string[] } {
   const files = texts.map((text, index) => parseManifests({ file: `f${index}`, text }));
   const manifests = files.flatMap((file) => file.objects);
-  const { objects } = pickObjects(manifests, 'dr');
-  const around = { ...NO_SURROUNDINGS, overrides: sourcesInFiles(manifests) };
-  const problems = checkObjects(objects, around).flatMap((object) => object.problems);
+  const { objects } = selectDroverObjects(manifests, 'dr');
+  const around = { ...NO_EXTERNAL_OBJECTS, overrides: findOverrideSourcesInFiles(manifests) };
+  const problems = validateFileObjects(objects, around).flatMap((object) => object.problems);
   return {
     problems,
     brief: problems.map((one) => `${one.file}:${one.line}:${one.column} ${one.severity} ${one.reason}`),
@@ -205,7 +205,7 @@ spec:
     const files = [
       parseManifests({ file: 'f', text: `kind: ConfigMap\n---\nkind: ConfigMap\n---\n${PLAN}` }),
     ];
-    const { objects, others } = pickObjects(files[0]!.objects, 'dr');
+    const { objects, others } = selectDroverObjects(files[0]!.objects, 'dr');
     expect(objects.map(({ kind, name }) => `${kind}/${name}`)).toEqual(['DRPlan/p']);
     expect([...others]).toEqual([['ConfigMap', 2]]);
   });
@@ -220,10 +220,10 @@ spec:
       '  allow: [Rbac]',
       '  hostes: [gslb.example.com]',
     ].join('\n');
-    const { objects, faults } = pickObjects(parseManifests({ file: 'f', text }).objects, 'dr');
+    const { objects, faults } = selectDroverObjects(parseManifests({ file: 'f', text }).objects, 'dr');
     expect(faults).toEqual([]);
     expect(objects[0]).toMatchObject({ kind: 'DRPolicy', namespace: '', name: 'shops' });
-    const [checked] = checkObjects(objects, NO_SURROUNDINGS);
+    const [checked] = validateFileObjects(objects, NO_EXTERNAL_OBJECTS);
     expect(checked?.problems.map(({ severity, path, line }) => [severity, path, line])).toEqual([
       ['error', 'spec.allow[0]', 6],
       ['warning', 'spec.hostes', 7],
@@ -245,7 +245,10 @@ spec:
 
   it('are rejected, with a suggestion, if their kind does not exist in this API group', () => {
     const text = 'apiVersion: dr.bkbcs.tencent.com/v1alpha1\nkind: DRWorkFlow\nmetadata: { name: a }\n';
-    const { objects, others, faults } = pickObjects(parseManifests({ file: 'f', text }).objects, 'dr');
+    const { objects, others, faults } = selectDroverObjects(
+      parseManifests({ file: 'f', text }).objects,
+      'dr',
+    );
     expect([objects.length, others.size]).toEqual([0, 0]);
     expect(faults).toEqual([
       {
@@ -352,7 +355,7 @@ describe('sources', () => {
     await writeFile(join(folder, 'a.json'), '{}');
     await writeFile(join(folder, 'notes.txt'), 'x');
     const stdin = (): Promise<Uint8Array> => Promise.resolve(Buffer.from(WORKFLOW));
-    const { texts } = await readSources([folder, join(folder, 'b.yaml'), '-', '-'], stdin);
+    const { texts } = await readManifestSources([folder, join(folder, 'b.yaml'), '-', '-'], stdin);
     expect(texts.map(({ file }) => file)).toEqual([join(folder, 'a.json'), join(folder, 'b.yaml'), 'stdin']);
   });
 
@@ -363,7 +366,7 @@ describe('sources', () => {
     );
     await writeFile(join(folder, 'latin.yaml'), Buffer.from([0x61, 0x3a, 0xe9]));
     await writeFile(join(folder, 'wide.yaml'), Buffer.from('\ufeffa: b', 'utf16le'));
-    const { texts, faults } = await readSources([folder], noStdin);
+    const { texts, faults } = await readManifestSources([folder], noStdin);
     expect(texts).toEqual([{ file: join(folder, 'bom.yaml'), text: PLAN }]);
     expect(faults.map(({ message }) => message)).toEqual([
       'is not UTF-8 text; save it as UTF-8, or leave the file out',
@@ -372,15 +375,17 @@ describe('sources', () => {
   });
 
   it('are named in the error if they do not exist', async () => {
-    await expect(readSources([join(folder, 'no.yaml')], noStdin)).rejects.toThrow(/no\.yaml does not exist/);
-    await expect(readSources([folder], noStdin)).rejects.toThrow(/contains no \.yaml/);
+    await expect(readManifestSources([join(folder, 'no.yaml')], noStdin)).rejects.toThrow(
+      /no\.yaml does not exist/,
+    );
+    await expect(readManifestSources([folder], noStdin)).rejects.toThrow(/contains no \.yaml/);
   });
 
   it('have a size limit on standard input', async () => {
     async function* endless(): AsyncGenerator<Buffer> {
       for (;;) yield await Promise.resolve(Buffer.alloc(1024 * 1024, 0x20));
     }
-    const { faults } = await readSources(['-'], () => readStdin(endless()));
+    const { faults } = await readManifestSources(['-'], () => readStdin(endless()));
     expect(faults[0]?.message).toContain('MiB, but the limit is');
   });
 });
@@ -390,7 +395,7 @@ describe('field paths', () => {
     ['spec.stages[2].workflows[0].params', ['spec', 'stages', 2, 'workflows', 0, 'params']],
     ['headers["X-\\"a\\".b[0]"].x', ['headers', 'X-"a".b[0]', 'x']],
     ['', []],
-  ])('%s', (path, segments) => expect(segmentsOf(path)).toEqual(segments));
+  ])('%s', (path, segments) => expect(splitFieldPath(path)).toEqual(segments));
 });
 
 describe('a Helm chart template', () => {
@@ -462,8 +467,8 @@ describe('kinds without custom validation rules', () => {
       ...more,
     });
   const found = (source: string): string[] => {
-    const { objects } = pickObjects(parseManifests({ file: 'f', text: source }).objects, 'dr', kinds);
-    return checkObjects(objects, NO_SURROUNDINGS)
+    const { objects } = selectDroverObjects(parseManifests({ file: 'f', text: source }).objects, 'dr', kinds);
+    return validateFileObjects(objects, NO_EXTERNAL_OBJECTS)
       .flatMap((object) => object.problems)
       .map(({ severity, reason, path, message }) => `${severity} ${reason} ${path}: ${message}`);
   };
@@ -489,13 +494,13 @@ describe('kinds without custom validation rules', () => {
     ]);
     const twice = `${text({ colour: 'red' })}\n---\n${text({ colour: 'green' })}`;
     expect(found(twice)).toEqual([expect.stringContaining('error DuplicateObject metadata.name')]);
-    const { objects } = pickObjects(parseManifests({ file: 'f', text: twice }).objects, 'dr', kinds);
+    const { objects } = selectDroverObjects(parseManifests({ file: 'f', text: twice }).objects, 'dr', kinds);
     expect(objects.map(({ namespace }) => namespace)).toEqual(['dr', 'dr']);
   });
 
   it('are distinguished by their API groups', () => {
     const ofGroup = (apiVersion: string, kind: string) =>
-      pickObjects(
+      selectDroverObjects(
         parseManifests({ file: 'f', text: JSON.stringify({ apiVersion, kind }) }).objects,
         'dr',
         kinds,

@@ -1,5 +1,5 @@
 /** Selects the objects of Drover kinds from parsed files. */
-import { nearNames } from '../../../../api/core/near.js';
+import { findSimilarNames } from '../../../../api/core/near.js';
 import { isObject } from '../../../../api/core/json.js';
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import { KINDS } from '../../../../api/kinds.js';
@@ -33,7 +33,7 @@ export const isDrObject = (entry: FileObject): entry is DrObject =>
  *
  * @param kinds the known kinds (default: all)
  */
-export function pickObjects(
+export function selectDroverObjects(
   sources: readonly ManifestObject[],
   defaultNamespace: string,
   kinds: readonly KindDescriptor[] = KINDS,
@@ -50,7 +50,7 @@ export function pickObjects(
     if (descriptor !== undefined) {
       objects.push(fileObject(source, descriptor, defaultNamespace));
     } else if (group !== undefined && inGroup.length > 0) {
-      const message = unknownKind(kind, group, inGroup);
+      const message = describeUnknownKind(kind, group, inGroup);
       faults.push({ file: source.file, ...source.locate('kind'), reason: 'UnknownKind', message });
     } else {
       const name = typeof kind === 'string' && kind !== '' ? kind : 'without a kind';
@@ -81,10 +81,10 @@ function fileObject(
 const groupOf = (apiVersion: unknown): string | undefined =>
   typeof apiVersion === 'string' && apiVersion.includes('/') ? apiVersion.split('/', 1)[0] : undefined;
 
-function unknownKind(kind: unknown, group: string, kinds: readonly KindDescriptor[]): string {
+function describeUnknownKind(kind: unknown, group: string, kinds: readonly KindDescriptor[]): string {
   const names = kinds.map((one) => one.kind);
   if (typeof kind !== 'string' || kind === '') return `kind is missing; ${group} has ${names.join(', ')}`;
-  const [near] = nearNames(kind, names, 1);
+  const [near] = findSimilarNames(kind, names, 1);
   const hint = near === undefined ? `it has ${names.join(', ')}` : `did you mean ${near}?`;
   return `kind ${JSON.stringify(kind.slice(0, 100))} does not exist in ${group}; ${hint}`;
 }

@@ -5,7 +5,7 @@ import type { WrittenOverride } from '../../../../api/plan/validate/index.js';
 import type { ManifestObject } from './parse.js';
 
 /** Returns the sources against which an override is validated, or undefined if its feed is unknown. */
-export type SourcesOf = (override: WrittenOverride) => OverrideSources | undefined;
+export type OverrideSourceLookup = (override: WrittenOverride) => OverrideSources | undefined;
 
 const APPS = 'apps.clusternet.io/';
 
@@ -13,10 +13,10 @@ const APPS = 'apps.clusternet.io/';
  * Finds the sources of overrides in the files: Clusternet Manifests, the feed objects themselves (as passed to `kubectl
  * clusternet apply`), and other overrides. Anything that is not in the files comes from `fallback`.
  */
-export function sourcesInFiles(
+export function findOverrideSourcesInFiles(
   objects: readonly ManifestObject[],
-  beyond: SourcesOf = () => undefined,
-): SourcesOf {
+  fallback: OverrideSourceLookup = () => undefined,
+): OverrideSourceLookup {
   const targets = new Map<string, NonNullable<OverrideSources['target']>>();
   const local: OverrideDocument[] = [];
   const global: OverrideDocument[] = [];
@@ -39,19 +39,22 @@ export function sourcesInFiles(
     const { namespace, spec } = override;
     if (!isObject(spec.feed)) return undefined;
     const target = targets.get(feedKey(spec.feed));
-    const live = beyond(override);
+    const live = fallback(override);
     if (target === undefined && live === undefined) return undefined;
-    const here = local.filter(({ metadata }) => metadata.namespace === namespace);
+    const inNamespace = local.filter(({ metadata }) => metadata.namespace === namespace);
     const chosen = target ?? live?.target;
     return {
       ...(chosen !== undefined && { target: chosen }),
-      local: [...named(live?.local ?? [], here), ...here],
-      global: [...named(live?.global ?? [], global), ...global],
+      local: [...withoutReplaced(live?.local ?? [], inNamespace), ...inNamespace],
+      global: [...withoutReplaced(live?.global ?? [], global), ...global],
     };
   };
 }
 
-const named = (live: readonly OverrideDocument[], files: readonly OverrideDocument[]): OverrideDocument[] =>
+const withoutReplaced = (
+  live: readonly OverrideDocument[],
+  files: readonly OverrideDocument[],
+): OverrideDocument[] =>
   live.filter((one) => !files.some(({ metadata }) => metadata.name === one.metadata.name));
 
 function keyOf({ apiVersion, kind, metadata }: Record<string, unknown>): string {

@@ -1,7 +1,12 @@
 import { type Document, isScalar, LineCounter, parseAllDocuments, visit } from 'yaml';
 import { isObject } from '../../../../api/core/json.js';
-import { findExcess, findUnbounded, KUBECTL_YAML, MAX_YAML_ALIASES } from '../../../../api/core/yaml.js';
-import { locate, type Position, type PositionOf, segmentsOf } from './locate.js';
+import {
+  checkExpandedSize,
+  findUnsafeNesting,
+  KUBECTL_YAML,
+  MAX_YAML_ALIASES,
+} from '../../../../api/core/yaml.js';
+import { locateField, type FilePosition, type OffsetToPosition, splitFieldPath } from './locate.js';
 import type { SourceFault, SourceText } from './sources.js';
 
 /** An object parsed from a file. */
@@ -13,7 +18,7 @@ export interface ManifestObject {
   base: string;
   value: Record<string, unknown>;
   /** Returns the position of a field. The message may refer to a line within the field's value. */
-  locate(path: string, message?: string): Position;
+  locate(path: string, message?: string): FilePosition;
 }
 
 export interface ParsedFile {
@@ -38,17 +43,17 @@ const MAX_DEPTH = 500;
  */
 export function parseManifests({ file, text }: SourceText): ParsedFile {
   const lines = new LineCounter();
-  const positionOf: PositionOf = (offset) => {
+  const positionOf: OffsetToPosition = (offset) => {
     const { line, col } = lines.linePos(offset);
     return { line: Math.max(1, line), column: Math.max(1, col) };
   };
   const parsed: ParsedFile = { file, documents: [], objects: [], faults: [] };
-  const fault = (at: Position, message: string): void => {
+  const fault = (at: FilePosition, message: string): void => {
     if (parsed.faults.length < MAX_FAULTS) parsed.faults.push({ file, ...at, message });
   };
-  const hostile = findHostile(text);
-  if (hostile !== undefined) {
-    fault(positionIn(text, hostile.offset), hostile.message);
+  const unsafe = findUnsafeInput(text);
+  if (unsafe !== undefined) {
+    fault(positionIn(text, unsafe.offset), unsafe.message);
     return parsed;
   }
   // A plan can contain such text in a value, so the file counts as a template only if a line with `{{` fails to parse.
@@ -68,14 +73,14 @@ export function parseManifests({ file, text }: SourceText): ParsedFile {
     const read = parseAllDocuments(text, { ...KUBECTL_YAML, lineCounter: lines });
     documents = Array.isArray(read) ? read : [];
   } catch (error) {
-    fault({ line: 1, column: 1 }, reasonOf(error));
+    fault({ line: 1, column: 1 }, describeParseError(error));
     return asChart();
   }
   for (const document of documents) {
     const problems = [...document.errors, ...document.warnings];
-    for (const { pos, message } of problems) fault(positionOf(pos[0]), plainly(message));
+    for (const { pos, message } of problems) fault(positionOf(pos[0]), formatYamlMessage(message));
     if (problems.length > 0) continue;
-    const value = read(document, (offset, message) => fault(positionOf(offset), message));
+    const value = readDocument(document, (offset, message) => fault(positionOf(offset), message));
     parsed.documents.push(document);
     if (value === undefined || value === null) continue;
     if (!isObject(value)) {
@@ -91,8 +96,8 @@ export function parseManifests({ file, text }: SourceText): ParsedFile {
       ? (value.items as unknown[]).map((item, index) => [`items[${index}]`, item])
       : [['', value]];
     for (const [base, object] of entries) {
-      const at = (path: string, message?: string): Position =>
-        locate(document, segmentsOf(base === '' ? path : `${base}.${path}`), positionOf, message);
+      const at = (path: string, message?: string): FilePosition =>
+        locateField(document, splitFieldPath(base === '' ? path : `${base}.${path}`), positionOf, message);
       if (isObject(object)) parsed.objects.push({ file, document, base, value: object, locate: at });
       else fault(at(''), 'is not an object; every item of a List must be an object');
     }
@@ -101,7 +106,7 @@ export function parseManifests({ file, text }: SourceText): ParsedFile {
 }
 
 /** Returns the content of a document, or undefined if it is invalid. */
-function read(document: Document, fault: (offset: number, message: string) => void): unknown {
+function readDocument(document: Document, fault: (offset: number, message: string) => void): unknown {
   let broken = false;
   let aliases = 0;
   const reject = (node: unknown, message: string): void => {
@@ -109,7 +114,7 @@ function read(document: Document, fault: (offset: number, message: string) => vo
     fault((node as { range?: readonly number[] }).range?.[0] ?? 0, message);
   };
   try {
-    const unbounded = findUnbounded(document);
+    const unbounded = findUnsafeNesting(document);
     if (unbounded !== undefined) {
       fault(unbounded.offset, unbounded.message);
       return undefined;
@@ -126,7 +131,7 @@ function read(document: Document, fault: (offset: number, message: string) => vo
           if (typeof key.value === 'symbol') continue;
           const name = String(key.value);
           if (seen.has(name)) {
-            reject(key, `duplicate key ${JSON.stringify(short(name))}; remove one`);
+            reject(key, `duplicate key ${JSON.stringify(truncate(name))}; remove one`);
           }
           seen.add(name);
         }
@@ -139,7 +144,7 @@ function read(document: Document, fault: (offset: number, message: string) => vo
         else
           reject(
             node,
-            `${short(node.source ?? 'the number')} cannot be represented exactly as a number; put it in quotes`,
+            `${truncate(node.source ?? 'the number')} cannot be represented exactly as a number; put it in quotes`,
           );
       },
       Alias(_key, node) {
@@ -152,17 +157,17 @@ function read(document: Document, fault: (offset: number, message: string) => vo
     });
     if (broken) return undefined;
     const value = document.toJS({ maxAliasCount: MAX_YAML_ALIASES }) as unknown;
-    const excess = findExcess(value);
+    const excess = checkExpandedSize(value);
     if (excess !== undefined) reject(document.contents ?? {}, excess);
     return broken ? undefined : value;
   } catch (error) {
-    fault(document.contents?.range?.[0] ?? 0, reasonOf(error));
+    fault(document.contents?.range?.[0] ?? 0, describeParseError(error));
     return undefined;
   }
 }
 
 /** Finds input that is unsafe to parse: control characters and excessive nesting. Runs in linear time. */
-function findHostile(text: string): { offset: number; message: string } | undefined {
+function findUnsafeInput(text: string): { offset: number; message: string } | undefined {
   // oxlint-disable-next-line no-control-regex -- control characters are what is looked for
   const control = /[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]/.exec(text);
   if (control !== null) {
@@ -189,22 +194,22 @@ function findHostile(text: string): { offset: number; message: string } | undefi
   return undefined;
 }
 
-function positionIn(text: string, offset: number): Position {
+function positionIn(text: string, offset: number): FilePosition {
   const before = text.slice(0, offset);
   const lineStart = before.lastIndexOf('\n') + 1;
   return { line: before.split('\n').length, column: offset - lineStart + 1 };
 }
 
-function reasonOf(error: unknown): string {
+function describeParseError(error: unknown): string {
   if (error instanceof RangeError) return 'is nested too deeply; flatten it';
   if (error instanceof ReferenceError && error.message.startsWith('Excessive')) {
     return `${firstLine(error.message)}: the aliases expand to too much data; replace them with their values`;
   }
-  if (error instanceof Error) return plainly(error.message);
+  if (error instanceof Error) return formatYamlMessage(error.message);
   return String(error);
 }
 
-const plainly = (message: string): string =>
+const formatYamlMessage = (message: string): string =>
   message.startsWith('Maximum call stack') ? 'is nested too deeply; flatten it' : firstLine(message);
-const firstLine = (text: string): string => short(text.split('\n', 1)[0] ?? '', 300);
-const short = (text: string, max = 80): string => (text.length > max ? `${text.slice(0, max)}…` : text);
+const firstLine = (text: string): string => truncate(text.split('\n', 1)[0] ?? '', 300);
+const truncate = (text: string, max = 80): string => (text.length > max ? `${text.slice(0, max)}…` : text);

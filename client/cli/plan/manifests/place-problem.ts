@@ -3,16 +3,16 @@ import type { Problem } from '../../../../api/core/problem.js';
 import type { FileSet } from './file-set.js';
 import type { FileObject } from './objects.js';
 import type { ManifestObject } from './parse.js';
-import type { Place } from './place.js';
+import type { FileLocation } from './place.js';
 
-export type LocatedProblem = Problem & Place;
+export type LocatedProblem = Problem & FileLocation;
 
 /**
  * Adds a file location to a problem. A path that leads into a referenced workflow or plan is located in that object's
  * file.
  */
-export function placeProblem(entry: FileObject, problem: Problem, files: FileSet): LocatedProblem {
-  const { source, path } = ownerOf(entry, problem.path, files);
+export function locateProblem(entry: FileObject, problem: Problem, files: FileSet): LocatedProblem {
+  const { source, path } = resolveOwner(entry, problem.path, files);
   const at = source?.locate(path, problem.message);
   const file = source?.file ?? entry.source.file;
   return { ...problem, file, ...(at ?? entry.source.locate('spec')) };
@@ -22,7 +22,7 @@ export function placeProblem(entry: FileObject, problem: Problem, files: FileSet
  * Resolves a path to the object that contains it and the path within that object. `source` is undefined if the object
  * is not in the files.
  */
-function ownerOf(
+function resolveOwner(
   entry: FileObject,
   path: string,
   files: FileSet,

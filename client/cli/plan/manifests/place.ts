@@ -1,14 +1,16 @@
-import type { Position } from './locate.js';
+import type { FilePosition } from './locate.js';
 
-export interface Place extends Position {
+export interface FileLocation extends FilePosition {
   file: string;
 }
 
 /** Returns a comparator that sorts by file, in the given order, and then by line and column. */
-export function byPlace(files: readonly string[]): (a: Place, b: Place) => number {
+export function compareByFileLocation(
+  files: readonly string[],
+): (a: FileLocation, b: FileLocation) => number {
   const rank = new Map(files.map((file, index) => [file, index]));
   // A file that could not be read is not in the list.
-  const of = (file: string): number => rank.get(file) ?? -1;
+  const rankOf = (file: string): number => rank.get(file) ?? -1;
   return (a, b) =>
-    of(a.file) - of(b.file) || a.file.localeCompare(b.file) || a.line - b.line || a.column - b.column;
+    rankOf(a.file) - rankOf(b.file) || a.file.localeCompare(b.file) || a.line - b.line || a.column - b.column;
 }

@@ -1,16 +1,16 @@
 import { API_VERSION } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
-import { nestedPlans } from '../../../../api/plan/order/nested-plans.js';
+import { findNestedPlans } from '../../../../api/plan/order/nested-plans.js';
 import type { WorkflowSpecLookup } from '../../../../api/plan/order/nested-plans.js';
 import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { keyFor } from '../resources.js';
 import { createFileSet } from './file-set.js';
 import type { FileObject } from './objects.js';
-import { referencesOf } from './references.js';
+import { listWorkflowReferences } from './references.js';
 
 /** Objects in the cluster that the files refer to. */
-export interface Referenced {
+export interface ReferencedObjects {
   /** Plans and workflows that are not in the files, by `namespace/name`. */
   plans: ReadonlyMap<string, DRPlan>;
   workflows: ReadonlyMap<string, DRWorkflow>;
@@ -22,7 +22,10 @@ export interface Referenced {
  * Fetches the plans of executions, their nested plans, and the workflows of all those plans, unless they are in the
  * files.
  */
-export async function fetchReferenced(kube: KubeClient, objects: readonly FileObject[]): Promise<Referenced> {
+export async function fetchReferencedObjects(
+  kube: KubeClient,
+  objects: readonly FileObject[],
+): Promise<ReferencedObjects> {
   const plans = new Map<string, DRPlan>();
   const workflows = new Map<string, DRWorkflow>();
   const known = createFileSet(objects, {
@@ -45,7 +48,7 @@ export async function fetchReferenced(kube: KubeClient, objects: readonly FileOb
   }
 
   async function fetchWorkflows(user: { namespace: string; spec: unknown }): Promise<void> {
-    for (const { namespace, name } of referencesOf(user)) {
+    for (const { namespace, name } of listWorkflowReferences(user)) {
       if (known.workflow(namespace, name) !== undefined) continue;
       const found = await kube.get<DRWorkflow>(keyFor('DRWorkflow', namespace, name));
       if (found !== undefined) workflows.set(`${namespace}/${name}`, found);
@@ -61,7 +64,7 @@ export async function fetchReferenced(kube: KubeClient, objects: readonly FileOb
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
     const { namespace = 'default' } = next.metadata;
     await fetchWorkflows({ namespace, spec: next.spec });
-    for (const { name } of nestedPlans(next, specOf)) {
+    for (const { name } of findNestedPlans(next, specOf)) {
       const nested = await fetchPlan(namespace, name);
       if (nested !== undefined) queue.push(nested);
     }

@@ -1,7 +1,7 @@
 import { isObject } from '../../../../api/core/json.js';
 
 /** Returns the workflows that a plan refers to. Tolerates a malformed spec. */
-export function referencesOf(plan: {
+export function listWorkflowReferences(plan: {
   namespace: string;
   spec: unknown;
 }): { namespace: string; name: string }[] {

@@ -1,7 +1,7 @@
 /** Validation rules for each kind. They use the same functions as the admission webhook and the bridge. */
 import { isObject } from '../../../../api/core/json.js';
 import { errorsOf, type Problem } from '../../../../api/core/problem.js';
-import { specProblems } from '../../../../api/core/spec-problems.js';
+import { validateSpecSchema } from '../../../../api/core/spec-problems.js';
 import type { DrKind } from '../../../../api/plan/kind-names.js';
 import { modeWarnings } from '../../../../api/plan/order/mode-warnings.js';
 import { compileRun } from '../../../../api/plan/snapshot/compile.js';
@@ -10,23 +10,23 @@ import { mergeParameters } from '../../../../api/plan/template/parameters.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
 import {
   checkOverridePaths,
-  overridesIn,
+  listActionOverrides,
   validateNewExecutionSpec,
   validatePlan,
   validateWorkflow,
-  writtenOverrides,
+  listPlanOverrides,
 } from '../../../../api/plan/validate/index.js';
 import type { FileSet } from './file-set.js';
 import { type FileObject, isDrObject } from './objects.js';
-import { referencesOf } from './references.js';
-import type { Surroundings } from './surroundings.js';
+import { listWorkflowReferences } from './references.js';
+import type { ExternalObjects } from './surroundings.js';
 
 /** Returns all errors and warnings for an object. */
-export type Check = (entry: FileObject) => Problem[];
+export type ManifestValidator = (entry: FileObject) => Problem[];
 
 interface Context {
   files: FileSet;
-  around: Surroundings;
+  around: ExternalObjects;
   /** Returns a workflow's problems. Cached, because many plans can use the same workflow. */
   workflowProblems: (workflow: DRWorkflow) => readonly Problem[];
   /** Reports whether a plan in the files uses the workflow. */
@@ -41,17 +41,21 @@ const RULES: Partial<Record<DrKind, (entry: FileObject, context: Context) => Pro
 };
 
 /** Creates the validator for a set of objects that were read together. */
-export function createCheck(objects: readonly FileObject[], files: FileSet, around: Surroundings): Check {
+export function createManifestValidator(
+  objects: readonly FileObject[],
+  files: FileSet,
+  external: ExternalObjects,
+): ManifestValidator {
   const known = new Map<DRWorkflow, readonly Problem[]>();
   const used = new Set(
     objects
       .filter(({ kind }) => kind === 'DRPlan')
-      .flatMap(({ namespace, object }) => referencesOf({ namespace, spec: object.spec }))
+      .flatMap(({ namespace, object }) => listWorkflowReferences({ namespace, spec: object.spec }))
       .map((ref) => `${ref.namespace}/${ref.name}`),
   );
   const context: Context = {
     files,
-    around,
+    around: external,
     workflowProblems(workflow) {
       const found = known.get(workflow) ?? validateWorkflow(workflow);
       known.set(workflow, found);
@@ -61,56 +65,56 @@ export function createCheck(objects: readonly FileObject[], files: FileSet, arou
   };
   return (entry) => {
     const rule = isDrObject(entry) ? RULES[entry.kind] : undefined;
-    return rule === undefined ? specProblems(entry.descriptor, entry.object) : rule(entry, context);
+    return rule === undefined ? validateSpecSchema(entry.descriptor, entry.object) : rule(entry, context);
   };
 }
 
 function checkWorkflow({ namespace, name, object }: FileObject, context: Context): Problem[] {
-  const { around } = context;
+  const { around: external } = context;
   const workflow = object as unknown as DRWorkflow;
   const problems = context.workflowProblems(workflow);
   if (errorsOf(problems).length > 0) return [...problems];
   return [
     ...problems,
-    ...(around.fields?.(object) ?? []),
+    ...(external.fields?.(object) ?? []),
     // If a plan uses the workflow, its overrides are validated with that plan's parameter values instead.
     ...(context.isUsed(namespace, name) ? [] : overridePathsOfWorkflow(workflow, context)),
   ];
 }
 
 function checkPlan({ object }: FileObject, context: Context): Problem[] {
-  const { files, around, workflowProblems } = context;
+  const { files, around: external, workflowProblems } = context;
   const { workflow, plan } = files;
   const problems = validatePlan(object, workflow, { workflowProblems, plan }).map((problem) =>
-    asAdmitted(around.complete ? problem : asFarAsFiles(problem)),
+    downgradeMissingReference(external.complete ? problem : rewordForOffline(problem)),
   );
-  const isWrong = errorsOf(problems).length > 0;
+  const hasErrors = errorsOf(problems).length > 0;
   return [
     ...problems,
-    ...(isWrong ? [] : overridePathsOfPlan(object as unknown as DRPlan, context)),
+    ...(hasErrors ? [] : overridePathsOfPlan(object as unknown as DRPlan, context)),
     ...checkAccount(object),
-    ...(around.fields?.(object) ?? []),
+    ...(external.fields?.(object) ?? []),
   ];
 }
 
 function checkExecution({ namespace, object }: FileObject, context: Context): Problem[] {
   const problems = validateNewExecutionSpec(object);
-  const isWrong = errorsOf(problems).length > 0;
+  const hasErrors = errorsOf(problems).length > 0;
   return [
     ...problems,
     ...checkPlanRef(object.spec, namespace, context),
-    ...(isWrong ? [] : checkStart(object as unknown as DRPlanExecution, namespace, context)),
+    ...(hasErrors ? [] : checkStart(object as unknown as DRPlanExecution, namespace, context)),
   ];
 }
 
-function checkPlanRef(spec: unknown, namespace: string, { files, around }: Context): Problem[] {
+function checkPlanRef(spec: unknown, namespace: string, { files, around: external }: Context): Problem[] {
   const planRef = isObject(spec) ? spec.planRef : undefined;
   if (typeof planRef !== 'string' || planRef === '') return [];
   if (files.plan(namespace, planRef) !== undefined) return [];
-  const message = around.complete
+  const message = external.complete
     ? `plan "${namespace}/${planRef}" does not exist; create it or correct the name`
     : `plan "${namespace}/${planRef}" is not in the files, so the execution's parameters could not be validated`;
-  const severity = around.complete ? 'error' : 'warning';
+  const severity = external.complete ? 'error' : 'warning';
   return [{ severity, path: 'spec.planRef', reason: 'PlanNotFound', message }];
 }
 
@@ -120,7 +124,10 @@ function checkStart(execution: DRPlanExecution, namespace: string, context: Cont
   const { planRef, operationType } = execution.spec;
   const plan = files.plan(namespace, planRef);
   if (plan === undefined || operationType === 'Revert') return [];
-  if (errorsOf(validatePlan(plan, files.workflow, { workflowProblems }).map(asAdmitted)).length > 0) {
+  if (
+    errorsOf(validatePlan(plan, files.workflow, { workflowProblems }).map(downgradeMissingReference)).length >
+    0
+  ) {
     const message = `plan "${namespace}/${planRef}" is invalid, so the execution would fail; fix the plan's errors`;
     return [{ severity: 'error', path: 'spec.planRef', reason: 'PlanInvalid', message }];
   }
@@ -130,7 +137,7 @@ function checkStart(execution: DRPlanExecution, namespace: string, context: Cont
   const reported = new Set(ofPlan?.map(textOf));
   const problems = [
     ...modeWarnings(snapshot),
-    ...(compiled.ok ? [] : errorsOf(compiled.problems.map(asAdmitted))),
+    ...(compiled.ok ? [] : errorsOf(compiled.problems.map(downgradeMissingReference))),
     ...(compiled.ok ? overridePathsOfPlan(plan, context, execution) : []).filter(
       (one) => !reported.has(textOf(one)),
     ),
@@ -149,13 +156,13 @@ function overridePathsOfPlan(
 ): Problem[] {
   return overrides === undefined
     ? []
-    : checkOverridePaths(writtenOverrides(plan, files.workflow, execution), overrides);
+    : checkOverridePaths(listPlanOverrides(plan, files.workflow, execution), overrides);
 }
 
 function overridePathsOfWorkflow({ spec }: DRWorkflow, { around: { overrides } }: Context): Problem[] {
   if (overrides === undefined) return [];
   const params = mergeParameters({ workflow: spec.parameters ?? [] }, { at: 'plan' }).values;
-  return checkOverridePaths(overridesIn(spec.actions, { params }, 'spec.actions'), overrides);
+  return checkOverridePaths(listActionOverrides(spec.actions, { params }, 'spec.actions'), overrides);
 }
 
 const textOf = ({ path, message }: Problem): string => `${path}\n${message}`;
@@ -164,13 +171,13 @@ const textOf = ({ path, message }: Problem): string => `${path}\n${message}`;
  * Objects can be applied in any order, so a plan is admitted before its workflows and nested plans exist. It is Invalid
  * until they do.
  */
-function asAdmitted(problem: Problem): Problem {
-  const isLater = problem.reason === 'WorkflowNotFound' || problem.reason === 'NestedPlanNotFound';
-  return isLater ? { ...problem, severity: 'warning' } : problem;
+function downgradeMissingReference(problem: Problem): Problem {
+  const isMissingReference = problem.reason === 'WorkflowNotFound' || problem.reason === 'NestedPlanNotFound';
+  return isMissingReference ? { ...problem, severity: 'warning' } : problem;
 }
 
 /** Without a cluster, a missing workflow may still exist, so the message must not claim otherwise. */
-function asFarAsFiles(problem: Problem): Problem {
+function rewordForOffline(problem: Problem): Problem {
   if (problem.reason !== 'WorkflowNotFound') return problem;
   const message = problem.message.replace(
     'does not exist; create it or correct the reference',

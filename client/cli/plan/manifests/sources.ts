@@ -30,7 +30,7 @@ const SUFFIXES = ['.yaml', '.yml', '.json'];
  *
  * @throws CliError if a path is missing or unreadable, or a directory has no such files
  */
-export async function readSources(
+export async function readManifestSources(
   paths: readonly string[],
   stdin: () => Promise<Uint8Array>,
 ): Promise<{ texts: SourceText[]; faults: SourceFault[] }> {
@@ -48,7 +48,7 @@ export async function readSources(
       seen.add('-');
       continue;
     }
-    for (const file of await filesOf(path)) {
+    for (const file of await listManifestFiles(path)) {
       if (seen.has(file)) continue;
       seen.add(file);
       const { size } = await stat(file);
@@ -59,7 +59,7 @@ export async function readSources(
   return { texts, faults };
 }
 
-async function filesOf(path: string): Promise<string[]> {
+async function listManifestFiles(path: string): Promise<string[]> {
   const found = await stat(path).catch((error: NodeJS.ErrnoException) => {
     const why = error.code === 'ENOENT' ? 'does not exist' : `cannot be read: ${error.message}`;
     throw new CliError(`${path} ${why}`, {

@@ -1,9 +1,9 @@
 import type { Problem } from '../../../../api/core/problem.js';
 import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
-import type { SourcesOf } from './override-sources.js';
+import type { OverrideSourceLookup } from './override-sources.js';
 
 /** Objects that validation can refer to but that are not in the files. */
-export interface Surroundings {
+export interface ExternalObjects {
   workflow(namespace: string, name: string): DRWorkflow | undefined;
   plan(namespace: string, name: string): DRPlan | undefined;
   /**
@@ -12,12 +12,12 @@ export interface Surroundings {
    */
   fields?: (object: unknown) => readonly Problem[];
   /** Finds the feeds of overrides. If absent, override paths are not validated. */
-  overrides?: SourcesOf;
+  overrides?: OverrideSourceLookup;
   /** Whether an object that is not found is known not to exist. False if only files were read. */
   complete: boolean;
 }
 
-export const NO_SURROUNDINGS: Surroundings = {
+export const NO_EXTERNAL_OBJECTS: ExternalObjects = {
   workflow: () => undefined,
   plan: () => undefined,
   complete: false,

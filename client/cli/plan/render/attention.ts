@@ -13,15 +13,18 @@ const GOOD_WHEN_TRUE = new Set([
   'Ready',
 ]);
 /** Conditions whose False status only repeats the phase. */
-const SAID_BY_PHASE = new Set(['Succeeded', 'Finished', 'Ready']);
+const IMPLIED_BY_PHASE = new Set(['Succeeded', 'Finished', 'Ready']);
 
 /**
  * Returns the conditions that need the user's attention, such as Progressing=False (no worker) or FullyReverted=False.
  * Progressing is ignored for a finished run.
  */
-export function attentionOf(conditions: readonly Condition[], ended: boolean): Condition[] {
+export function findConditionsNeedingAttention(
+  conditions: readonly Condition[],
+  ended: boolean,
+): Condition[] {
   return conditions.filter(({ type, status }) => {
-    if (SAID_BY_PHASE.has(type)) return false;
+    if (IMPLIED_BY_PHASE.has(type)) return false;
     if (type === 'Progressing' && ended) return false;
     return GOOD_WHEN_TRUE.has(type) ? status === 'False' : status === 'True';
   });
@@ -35,15 +38,18 @@ export function describeCondition({ type, status, reason, message }: Condition):
 /**
  * Returns the command that continues a run that is waiting for a user (onFailure: Pause, Approval), if it is waiting.
  */
-export function pauseHint(execution: DRPlanExecution, say: (command: string) => string): string | undefined {
+export function pauseHint(
+  execution: DRPlanExecution,
+  formatCommand: (command: string) => string,
+): string | undefined {
   if (isTerminalExecution(execution.status?.phase)) return undefined;
   const isPaused = execution.status?.conditions?.some(
     ({ type, status, reason }) => type === 'Progressing' && status === 'False' && reason === 'Paused',
   );
   if (pendingApprovals(execution.status?.stageStatuses ?? []).length > 0) {
-    return `to approve: ${say(`approve ${execution.metadata.name}`)} (or reject)`;
+    return `to approve: ${formatCommand(`approve ${execution.metadata.name}`)} (or reject)`;
   }
   return isPaused === true
-    ? `to continue: ${say(`retry ${execution.metadata.name}`)} (or skip, or abort)`
+    ? `to continue: ${formatCommand(`retry ${execution.metadata.name}`)} (or skip, or abort)`
     : undefined;
 }

@@ -80,7 +80,7 @@ describe('a failure message', () => {
     );
     expect(count(notes)).toBe(1);
     expect(notes).toContain('action "dns" failed');
-    const lines = outcomeLines(failed('Unknown'), { style, now: 0, say: (command) => command });
+    const lines = outcomeLines(failed('Unknown'), { style, now: 0, formatCommand: (command) => command });
     expect(count(lines)).toBe(1);
     expect(lines[0]).toMatch(/stage "one" failed: workflow "flow" failed: action "dns" failed$/);
   });
@@ -88,7 +88,7 @@ describe('a failure message', () => {
 
 describe('the suggested next step', () => {
   const next = (effect: 'None' | 'Unknown'): string =>
-    outcomeLines(failed(effect), { style, now: 0, say: (command) => command }).join('\n');
+    outcomeLines(failed(effect), { style, now: 0, formatCommand: (command) => command }).join('\n');
 
   it('is a revert if an action may have had an effect', () => {
     expect(next('Unknown')).toContain('to revert: revert run-1');
@@ -104,7 +104,7 @@ describe('the suggested next step', () => {
       const spec = { ...run.spec, operationType: 'Revert' as const, revertExecutionRef: 'run-0' };
       return outcomeLines(
         { ...run, spec, status: { ...run.status, conditions } },
-        { style, now: 0, say: (command) => command },
+        { style, now: 0, formatCommand: (command) => command },
       ).join('\n');
     };
     expect(after('StageFailed')).toContain('to resume the revert after fixing the cause: revert run-0');

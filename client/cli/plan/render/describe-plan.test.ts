@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { DRPlan, DRPlanStatus, DRWorkflow } from '../../../../api/plan/types.js';
 import { describePlan, describeWorkflow } from './describe-plan.js';
-import { tableOf } from './rows.js';
+import { buildKindTable } from './rows.js';
 import { createStyle } from '../../core/render/style.js';
 
 const style = createStyle({ color: false, unicode: true });
@@ -20,7 +20,7 @@ const described = (status: DRPlanStatus): string =>
   describePlan(plan(status), () => undefined, { style, now: NOW, width: undefined }).join('\n');
 
 function cellsOf(status: DRPlanStatus): Record<string, string | undefined> {
-  const { header, rowOf } = tableOf('DRPlan', { style, now: NOW, withNamespace: false });
+  const { header, rowOf } = buildKindTable('DRPlan', { style, now: NOW, withNamespace: false });
   return Object.fromEntries(header.map((name, index) => [name, rowOf(plan(status))[index]]));
 }
 

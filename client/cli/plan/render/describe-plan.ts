@@ -4,8 +4,8 @@ import { findDescriptor } from '../../../../api/plan/actions/table.js';
 import { describeCondition } from './attention.js';
 import type { DescribeOptions } from './describe-execution.js';
 import { fieldLines, timeWithAge } from '../../core/render/fields.js';
-import { lastEnded } from './last-ended.js';
-import { table } from '../../core/render/table.js';
+import { findLastFinishedExecution } from './last-ended.js';
+import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age, elapsed } from '../../core/render/time.js';
 import { renderTree, type TreeNode } from '../../core/render/tree.js';
@@ -19,7 +19,7 @@ export function describePlan(plan: DRPlan, lookup: WorkflowLookup, options: Desc
   const { style, now, width } = options;
   const { metadata, spec, status = {} } = plan;
   const phase = status.phase ?? 'Unknown';
-  const last = lastEnded(status);
+  const last = findLastFinishedExecution(status);
   const lines = fieldLines(
     [
       ['Plan', `${style.bold(metadata.name)} in namespace ${metadata.namespace}`],
@@ -54,7 +54,7 @@ export function describePlan(plan: DRPlan, lookup: WorkflowLookup, options: Desc
       record.startTime === undefined ? '' : `${age(record.startTime, now)} ago`,
     ]);
     const head = ['EXECUTION', 'OPERATION', 'PHASE', 'DURATION', 'STARTED'];
-    lines.push('', style.dim('History:'), ...table(head, rows).map((line) => `  ${line}`));
+    lines.push('', style.dim('History:'), ...renderTextTable(head, rows).map((line) => `  ${line}`));
   }
   return lines;
 }
@@ -63,7 +63,7 @@ function planTree({ spec }: DRPlan, lookup: WorkflowLookup): TreeNode[] {
   return spec.stages.map((stage) => ({
     label: stage.name,
     kind: stage.parallel === true ? 'parallel' : '',
-    note: remarks([
+    note: joinNotes([
       stage.dependsOn?.length ? `after ${stage.dependsOn.join(', ')}` : '',
       stage.when === undefined ? '' : `when ${stage.when}`,
       stage.failurePolicy === undefined ? '' : `failure policy ${stage.failurePolicy}`,
@@ -71,15 +71,15 @@ function planTree({ spec }: DRPlan, lookup: WorkflowLookup): TreeNode[] {
     ]),
     children: stage.workflows.map(({ workflowRef, params }) => {
       const workflow = lookup(workflowRef);
-      const place = workflowRef.namespace === undefined ? '' : `${workflowRef.namespace}/`;
+      const prefix = workflowRef.namespace === undefined ? '' : `${workflowRef.namespace}/`;
       return {
         ...(workflow === undefined
           ? { phase: 'Invalid' }
           : workflow.status?.phase === 'Invalid'
             ? { phase: 'Invalid' }
             : {}),
-        label: `${place}${workflowRef.name}`,
-        note: remarks([
+        label: `${prefix}${workflowRef.name}`,
+        note: joinNotes([
           workflow === undefined ? 'workflow not found' : '',
           workflow?.status?.phase === 'Invalid' ? readyMessage(workflow) : '',
           parametersText(params) ?? '',
@@ -115,7 +115,7 @@ export function describeWorkflow(workflow: DRWorkflow, options: DescribeOptions)
       oneLine(parameter.description ?? ''),
     ]);
     const head = ['PARAMETER', 'TYPE', '', 'DEFAULT', 'DESCRIPTION'];
-    lines.push('', ...table(head, rows));
+    lines.push('', ...renderTextTable(head, rows));
   }
   const layout = { style, wrapNotes: true, ...(width !== undefined && { width }) };
   return [...lines, '', style.dim('Actions:'), ...renderTree(spec.actions.map(actionNode), layout)];
@@ -126,7 +126,7 @@ function actionNode(action: Action): TreeNode {
   return {
     label: action.name,
     kind: operation === undefined ? action.type : `${action.type} ${operation}`,
-    note: remarks([
+    note: joinNotes([
       summaryOf(action),
       action.target === undefined ? '' : `on the cluster of Secret ${action.target.kubeconfigSecretRef.name}`,
       action.dependsOn?.length ? `after ${action.dependsOn.join(', ')}` : '',
@@ -154,4 +154,4 @@ function parametersText(parameters: readonly Parameter[] | undefined): string | 
     .join(' ');
 }
 
-const remarks = (parts: readonly string[]): string => parts.filter((part) => part !== '').join('; ');
+const joinNotes = (parts: readonly string[]): string => parts.filter((part) => part !== '').join('; ');

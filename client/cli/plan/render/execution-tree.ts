@@ -11,7 +11,7 @@ export function executionTree(stages: readonly StageStatus[], now: number): Tree
     label: stage.name,
     kind: stage.parallel === true ? 'parallel' : '',
     time: elapsed(stage, now),
-    note: briefNoteOf(stage),
+    note: formatBriefNote(stage),
     children: (stage.workflowExecutions ?? []).map((workflow) => workflowNode(workflow, now)),
   }));
 }
@@ -22,7 +22,7 @@ function workflowNode(workflow: WorkflowExecutionStatus, now: number): TreeNode 
     label: workflow.workflowRef.name,
     kind: '',
     time: elapsed(workflow, now),
-    note: briefNoteOf(workflow),
+    note: formatBriefNote(workflow),
     children: (workflow.actionStatuses ?? []).map((action) => actionNode(action, now)),
   };
 }
@@ -33,37 +33,37 @@ function actionNode(action: ActionStatus, now: number): TreeNode {
     label: action.name,
     kind: action.type ?? '',
     time: elapsed(action, now),
-    note: noteOf(action),
+    note: formatItemNote(action),
     children: (action.clusterStatuses ?? []).map((cluster) => ({
       phase: cluster.phase,
       label: cluster.cluster,
       kind: '',
       time: elapsed(cluster, now),
-      note: noteOf(cluster),
+      note: formatItemNote(cluster),
       children: [],
     })),
   };
 }
 
 /** Formats an item's reason, message and retry count on one line. */
-export function noteOf(item: {
+export function formatItemNote(item: {
   phase: string;
   reason?: string;
   message?: string;
   retryCount?: number;
 }): string {
   const reason = item.phase === 'Failed' || item.phase === 'Skipped' ? item.reason : undefined;
-  const words = [reason, item.message].filter((part) => part !== undefined && part !== '').join(': ');
+  const text = [reason, item.message].filter((part) => part !== undefined && part !== '').join(': ');
   const retries = item.retryCount ?? 0;
   const suffix = retries > 0 ? `(${retries} ${retries === 1 ? 'retry' : 'retries'})` : '';
-  return [words, suffix].filter((part) => part !== '').join(' ');
+  return [text, suffix].filter((part) => part !== '').join(' ');
 }
 
 /** Formats the note of a stage or workflow, omitting text that its actions already show. */
-export const briefNoteOf = (item: StageStatus | WorkflowExecutionStatus | ActionStatus): string => {
+export const formatBriefNote = (item: StageStatus | WorkflowExecutionStatus | ActionStatus): string => {
   const { message } = item;
   const brief = message === undefined ? undefined : withoutRepeats(message, messagesBelow(item));
-  return noteOf({ ...item, ...(brief !== undefined && { message: brief }) });
+  return formatItemNote({ ...item, ...(brief !== undefined && { message: brief }) });
 };
 
 function messagesBelow(item: StageStatus | WorkflowExecutionStatus | ActionStatus): string[] {
@@ -80,7 +80,7 @@ export const actionMessages = (stages: readonly StageStatus[]): string[] =>
   );
 
 /** Formats the reason and message of a finished run, omitting a reason that only repeats the phase. */
-export function endNote(status: { phase?: string; reason?: string; message?: string }): string {
+export function formatOutcomeNote(status: { phase?: string; reason?: string; message?: string }): string {
   const reason = status.phase === 'Succeeded' || status.reason === status.phase ? undefined : status.reason;
   return [reason, status.message].filter((part) => part !== undefined && part !== '').join(': ');
 }
@@ -96,21 +96,21 @@ export function compactTree(nodes: readonly TreeNode[], maxLines: number): TreeN
     (node) => node.phase === 'Pending',
     (node) => isTerminalItem(node.phase),
   ];
-  for (const fits of folds) {
+  for (const shouldCollapse of folds) {
     if (countLines(tree) <= maxLines) return tree;
-    tree = tree.map((node) => (fits(node) ? folded(node) : node));
+    tree = tree.map((node) => (shouldCollapse(node) ? collapse(node) : node));
   }
   if (countLines(tree) <= maxLines) return tree;
   tree = tree.map((node) => ({
     ...node,
-    children: node.children.map((child) => (child.phase === 'Running' ? child : folded(child))),
+    children: node.children.map((child) => (child.phase === 'Running' ? child : collapse(child))),
   }));
   if (countLines(tree) <= maxLines) return tree;
   // With many stages, each sequence of inactive stages becomes one summary line.
-  return aroundTheActive(tree, maxLines);
+  return collapseInactive(tree, maxLines);
 }
 
-function aroundTheActive(tree: readonly TreeNode[], maxLines: number): TreeNode[] {
+function collapseInactive(tree: readonly TreeNode[], maxLines: number): TreeNode[] {
   const isActive = (node: TreeNode): boolean => node.phase === 'Running' || node.phase === 'Failed';
   const kept: TreeNode[] = [];
   let hidden: TreeNode[] = [];
@@ -127,20 +127,23 @@ function aroundTheActive(tree: readonly TreeNode[], maxLines: number): TreeNode[
   }
   flush();
   if (countLines(kept) <= maxLines) return kept;
-  const flat = kept.map(folded);
+  const flat = kept.map(collapse);
   if (flat.length <= maxLines) return flat;
-  const room = Math.max(0, maxLines - 1);
-  return [...flat.slice(0, room), summaryOf(flat.slice(room))].slice(0, Math.max(1, maxLines));
+  const availableLines = Math.max(0, maxLines - 1);
+  return [...flat.slice(0, availableLines), summaryOf(flat.slice(availableLines))].slice(
+    0,
+    Math.max(1, maxLines),
+  );
 }
 
 function summaryOf(nodes: readonly TreeNode[]): TreeNode {
   const counts = new Map<string, number>();
   for (const { phase = '' } of nodes) counts.set(phase, (counts.get(phase) ?? 0) + 1);
-  const words = [...counts].map(([phase, count]) => `${count} ${phase || 'more'}`).join(', ');
-  return { label: `… ${words}`, children: [] };
+  const text = [...counts].map(([phase, count]) => `${count} ${phase || 'more'}`).join(', ');
+  return { label: `… ${text}`, children: [] };
 }
 
-function folded(node: TreeNode): TreeNode {
+function collapse(node: TreeNode): TreeNode {
   const actions = countLines(node.children);
   if (actions === 0) return node;
   return { ...node, children: [] };

@@ -5,7 +5,7 @@ import type { DRPlanStatus, ExecutionRecord } from '../../../../api/plan/types.j
  * Returns a plan's most recently finished execution, whatever its result. If the history is empty, falls back to
  * `lastExecutionRef`, which is the last successful one.
  */
-export function lastEnded(
+export function findLastFinishedExecution(
   status: DRPlanStatus = {},
 ): Pick<ExecutionRecord, 'name' | 'phase' | 'completionTime'> | undefined {
   // The history is newest first, and a plan has only one run at a time.

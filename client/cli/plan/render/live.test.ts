@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
-import { attentionOf } from './attention.js';
+import { findConditionsNeedingAttention } from './attention.js';
 import { liveLines } from './live.js';
 import { createStyle } from '../../core/render/style.js';
 
@@ -85,11 +85,11 @@ describe('attention', () => {
       condition('RolledBack', 'True'),
       condition('TemporalMismatch', 'True'),
     ];
-    expect(attentionOf(conditions, true).map(({ type }) => type)).toEqual([
+    expect(findConditionsNeedingAttention(conditions, true).map(({ type }) => type)).toEqual([
       'FullyReverted',
       'TemporalMismatch',
     ]);
-    expect(attentionOf(conditions, false).map(({ type }) => type)).toEqual([
+    expect(findConditionsNeedingAttention(conditions, false).map(({ type }) => type)).toEqual([
       'Progressing',
       'FullyReverted',
       'TemporalMismatch',

@@ -1,10 +1,10 @@
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
-import { attentionOf, describeCondition } from './attention.js';
+import { findConditionsNeedingAttention, describeCondition } from './attention.js';
 import { compactTree, executionTree } from './execution-tree.js';
 import { progressText } from './run-progress.js';
 import type { Style } from '../../core/render/style.js';
-import { clip, cut, oneLine } from '../../core/render/text.js';
+import { clipLine, truncateToWidth, oneLine } from '../../core/render/text.js';
 import { elapsed } from '../../core/render/time.js';
 import { renderTree } from '../../core/render/tree.js';
 
@@ -27,15 +27,17 @@ export function liveLines(frame: LiveFrame): string[] {
   const { execution, now, style, columns, rows } = frame;
   const { status } = execution;
   const ended = isTerminalExecution(status?.phase);
-  const attention = attentionOf(status?.conditions ?? [], ended).map(describeCondition);
+  const attention = findConditionsNeedingAttention(status?.conditions ?? [], ended).map(describeCondition);
   if (frame.notice !== undefined) attention.push(frame.notice);
-  const top = [clip(headline(execution, now, style), columns, style.unicode)];
-  if (!ended && status?.message) top.push(style.dim(cut(oneLine(status.message), columns, style.unicode)));
-  const bottom = attention.map((text) => style.warn(cut(oneLine(text), columns, style.unicode)));
-  if (!ended && frame.footer !== undefined) bottom.push(style.dim(cut(frame.footer, columns, style.unicode)));
+  const top = [clipLine(headline(execution, now, style), columns, style.unicode)];
+  if (!ended && status?.message)
+    top.push(style.dim(truncateToWidth(oneLine(status.message), columns, style.unicode)));
+  const bottom = attention.map((text) => style.warn(truncateToWidth(oneLine(text), columns, style.unicode)));
+  if (!ended && frame.footer !== undefined)
+    bottom.push(style.dim(truncateToWidth(frame.footer, columns, style.unicode)));
 
-  const room = Math.max(1, rows - top.length - bottom.length);
-  const tree = compactTree(executionTree(status?.stageStatuses ?? [], now), room);
+  const availableLines = Math.max(1, rows - top.length - bottom.length);
+  const tree = compactTree(executionTree(status?.stageStatuses ?? [], now), availableLines);
   return [...top, ...renderTree(tree, { style, width: columns }), ...bottom].slice(0, rows);
 }
 

@@ -1,7 +1,7 @@
 import { hasEffects } from '../../../../api/plan/undo/effects.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
-import { attentionOf, describeCondition } from './attention.js';
-import { actionMessages, endNote, noteOf } from './execution-tree.js';
+import { findConditionsNeedingAttention, describeCondition } from './attention.js';
+import { actionMessages, formatOutcomeNote, formatItemNote } from './execution-tree.js';
 import type { Style } from '../../core/render/style.js';
 import { withoutRepeats } from '../../core/render/repeats.js';
 import { oneLine } from '../../core/render/text.js';
@@ -10,14 +10,17 @@ import { elapsed } from '../../core/render/time.js';
 /** Renders a run's result, its failed actions and the suggested next commands. */
 export function outcomeLines(
   execution: DRPlanExecution,
-  options: { style: Style; say: (command: string) => string; now: number },
+  options: { style: Style; formatCommand: (command: string) => string; now: number },
 ): string[] {
-  const { style, say, now } = options;
+  const { style, formatCommand, now } = options;
   const { metadata, spec, status } = execution;
   const phase = status?.phase ?? '';
   const time = elapsed(status ?? {}, now);
   // Failures are listed below, one line per action.
-  const message = withoutRepeats(endNote(status ?? {}), actionMessages(status?.stageStatuses ?? []));
+  const message = withoutRepeats(
+    formatOutcomeNote(status ?? {}),
+    actionMessages(status?.stageStatuses ?? []),
+  );
   const lines = [
     `${style.sign(phase)} ${style.bold(metadata.name)} ${style.phase(phase)}${time === '' ? '' : ` in ${time}`}${
       message === '' ? '' : `: ${oneLine(message)}`
@@ -26,17 +29,19 @@ export function outcomeLines(
   for (const { path, note } of failedActions(execution)) {
     lines.push(`  ${style.bad(path)}  ${oneLine(note)}`);
   }
-  for (const condition of attentionOf(status?.conditions ?? [], true)) {
+  for (const condition of findConditionsNeedingAttention(status?.conditions ?? [], true)) {
     lines.push(`  ${style.warn(oneLine(describeCondition(condition)))}`);
   }
   const canBeReverted = spec.operationType === 'Execute' && hasEffects(status?.stageStatuses, status?.undone);
-  const next = [`details: ${say(`describe ${metadata.name}`)}`];
-  if (phase !== 'Succeeded') next.push(`timeline: ${say(`logs ${metadata.name}`)}`);
-  if (canBeReverted) next.push(`to revert: ${say(`revert ${metadata.name}`)}`);
-  const mayBeLeft =
+  const next = [`details: ${formatCommand(`describe ${metadata.name}`)}`];
+  if (phase !== 'Succeeded') next.push(`timeline: ${formatCommand(`logs ${metadata.name}`)}`);
+  if (canBeReverted) next.push(`to revert: ${formatCommand(`revert ${metadata.name}`)}`);
+  const mayBeIncomplete =
     phase !== 'Succeeded' && status?.conditions?.some(({ reason }) => reason === 'NothingToUndo') !== true;
-  if (spec.operationType === 'Revert' && mayBeLeft && spec.revertExecutionRef !== undefined) {
-    next.push(`to resume the revert after fixing the cause: ${say(`revert ${spec.revertExecutionRef}`)}`);
+  if (spec.operationType === 'Revert' && mayBeIncomplete && spec.revertExecutionRef !== undefined) {
+    next.push(
+      `to resume the revert after fixing the cause: ${formatCommand(`revert ${spec.revertExecutionRef}`)}`,
+    );
   }
   return [...lines, ...next.map((line) => style.dim(`  ${line}`))];
 }
@@ -48,7 +53,7 @@ function failedActions(execution: DRPlanExecution): { path: string; note: string
         .filter((action) => action.phase === 'Failed')
         .map((action) => ({
           path: `${stage.name}/${workflow.workflowRef.name}/${action.name}`,
-          note: noteOf(action),
+          note: formatItemNote(action),
         })),
     ),
   );

@@ -1,7 +1,7 @@
 import type { DRPolicy } from '../../../../api/plan/schema/policy.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
 import type { Kind, ObjectOf } from '../resources.js';
-import { lastEnded } from './last-ended.js';
+import { findLastFinishedExecution } from './last-ended.js';
 import { progressCell } from './run-progress.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
@@ -30,7 +30,7 @@ const executions: Columns<DRPlanExecution> = {
 const plans: Columns<DRPlan> = {
   header: ['NAME', 'PHASE', 'STAGES', 'RUNNING', 'LAST EXECUTION', 'RESULT', 'ENDED', 'AGE', 'MESSAGE'],
   row: ({ metadata, spec, status }, { style, now }) => {
-    const last = lastEnded(status);
+    const last = findLastFinishedExecution(status);
     return [
       metadata.name,
       style.phase(status?.phase ?? 'Unknown'),
@@ -84,7 +84,7 @@ const COLUMNS: { [K in Kind]: Columns<ObjectOf[K]> } = {
 };
 
 /** Returns the header and the row formatter for a kind's table, optionally with a leading NAMESPACE column. */
-export function tableOf<K extends Kind>(
+export function buildKindTable<K extends Kind>(
   kind: K,
   options: { style: Style; now: number; withNamespace: boolean },
 ): { header: string[]; rowOf: (object: ObjectOf[K]) => string[] } {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { summarize } from '../../../../api/plan/progress.js';
+import { summarizeStages } from '../../../../api/plan/progress.js';
 import type { DRPlanExecution, StageStatus } from '../../../../api/plan/types.js';
 import { describeExecution } from './describe-execution.js';
 import { headline } from './live.js';
-import { tableOf } from './rows.js';
+import { buildKindTable } from './rows.js';
 import { createStyle } from '../../core/render/style.js';
 
 const style = createStyle({ color: false, unicode: true });
@@ -28,13 +28,17 @@ function execution(phase: string, ...actions: string[]): DRPlanExecution {
     spec: { planRef: 'p', operationType: 'Execute' },
     status: {
       phase,
-      ...(actions.length > 0 && { stageStatuses: stages, summary: summarize(stages) }),
+      ...(actions.length > 0 && { stageStatuses: stages, summary: summarizeStages(stages) }),
     },
   };
 }
 
-function shown(of: DRPlanExecution): { cell: string | undefined; head: string; line: string | undefined } {
-  const { header, rowOf } = tableOf('DRPlanExecution', { style, now: 0, withNamespace: false });
+function renderProgress(of: DRPlanExecution): {
+  cell: string | undefined;
+  head: string;
+  line: string | undefined;
+} {
+  const { header, rowOf } = buildKindTable('DRPlanExecution', { style, now: 0, withNamespace: false });
   return {
     cell: rowOf(of)[header.indexOf('PROGRESS')],
     head: headline(of, 0, style),
@@ -48,7 +52,7 @@ describe('the progress of a run', () => {
   it.each(['Cancelled', 'Canceled', 'Failed'])(
     'that ended %s counts only succeeded actions, so that it does not appear complete',
     (phase) => {
-      const { cell, head, line } = shown(execution(phase, 'Succeeded', 'Failed', 'Skipped'));
+      const { cell, head, line } = renderProgress(execution(phase, 'Succeeded', 'Failed', 'Skipped'));
       expect(cell).toBe('1/3 succeeded');
       expect(line).toMatch(/1\/3 actions succeeded, 1 failed, 1 skipped$/);
       expect(head).toContain('1/3 actions succeeded, 1 failed, 1 skipped');
@@ -56,20 +60,22 @@ describe('the progress of a run', () => {
   );
 
   it('that is running counts finished actions, and reports failed ones', () => {
-    const running = shown(execution('Running', 'Succeeded', 'Failed', 'Running', 'Pending'));
+    const running = renderProgress(execution('Running', 'Succeeded', 'Failed', 'Running', 'Pending'));
     expect(running.cell).toBe('2/4');
     expect(running.line).toMatch(/2\/4 actions, 1 failed$/);
   });
 
   it('that succeeded is complete, even if conditions skipped actions', () => {
-    expect(shown(execution('Succeeded', 'Succeeded', 'Succeeded'))).toMatchObject({
+    expect(renderProgress(execution('Succeeded', 'Succeeded', 'Succeeded'))).toMatchObject({
       cell: '2/2',
       line: expect.stringMatching(/2\/2 actions$/) as string,
     });
-    expect(shown(execution('Succeeded', 'Succeeded', 'Skipped')).line).toMatch(/2\/2 actions, 1 skipped$/);
+    expect(renderProgress(execution('Succeeded', 'Succeeded', 'Skipped')).line).toMatch(
+      /2\/2 actions, 1 skipped$/,
+    );
   });
 
   it('that never started is omitted', () => {
-    expect(shown(execution('Failed'))).toMatchObject({ cell: '', line: undefined });
+    expect(renderProgress(execution('Failed'))).toMatchObject({ cell: '', line: undefined });
   });
 });

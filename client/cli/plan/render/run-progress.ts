@@ -13,17 +13,17 @@ function countActions({ stageStatuses = [] }: DRPlanExecutionStatus): Counts {
   const phases = stageStatuses.flatMap(({ workflowExecutions = [] }) =>
     workflowExecutions.flatMap(({ actionStatuses = [] }) => actionStatuses.map(({ phase }) => phase)),
   );
-  const of = (wanted: string): number => phases.filter((phase) => phase === wanted).length;
+  const countPhase = (wanted: string): number => phases.filter((phase) => phase === wanted).length;
   return {
     total: phases.length,
-    succeeded: of('Succeeded'),
-    failed: of('Failed'),
-    skipped: of('Skipped'),
+    succeeded: countPhase('Succeeded'),
+    failed: countPhase('Failed'),
+    skipped: countPhase('Skipped'),
   };
 }
 
 /** `status.summary.progress` counts finished actions, so a canceled run also ends at `3/3`. */
-const endedShort = (phase: string | undefined): boolean =>
+const endedUnsuccessfully = (phase: string | undefined): boolean =>
   isTerminalExecution(phase) && phase !== 'Succeeded';
 
 /**
@@ -32,7 +32,7 @@ const endedShort = (phase: string | undefined): boolean =>
  */
 export function progressCell(status: DRPlanExecutionStatus = {}): string {
   const { total, succeeded } = countActions(status);
-  return endedShort(status.phase) && total > 0
+  return endedUnsuccessfully(status.phase) && total > 0
     ? `${succeeded}/${total} succeeded`
     : (status.summary?.progress ?? '');
 }
@@ -46,7 +46,9 @@ export function progressText(status: DRPlanExecutionStatus = {}): string {
   const progress = status.summary?.progress;
   if (progress === undefined) return '';
   const head =
-    endedShort(status.phase) && total > 0 ? `${succeeded}/${total} actions succeeded` : `${progress} actions`;
+    endedUnsuccessfully(status.phase) && total > 0
+      ? `${succeeded}/${total} actions succeeded`
+      : `${progress} actions`;
   return [head, failed === 0 ? '' : `${failed} failed`, skipped === 0 ? '' : `${skipped} skipped`]
     .filter((part) => part !== '')
     .join(', ');

@@ -6,11 +6,11 @@ import { oneLine, padTo } from '../../core/render/text.js';
 export function transitionLine(transition: Transition, style: Style): string {
   const { time, level, path, phase, duration, note } = transition;
   const state = level === 'condition' ? style.warn(phase) : style.phase(phase);
-  const words = [
+  const cells = [
     style.dim(time),
     padTo(`${style.dim(padTo(level, 9))} ${oneLine(path)}`, 56),
     padTo(duration === undefined || duration === '' ? state : `${state} in ${duration}`, 18),
     note === undefined ? '' : oneLine(note),
   ];
-  return words.join('  ').trimEnd();
+  return cells.join('  ').trimEnd();
 }

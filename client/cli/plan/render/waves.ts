@@ -1,4 +1,4 @@
-import { layers } from '../../../../api/core/graph.js';
+import { computeGraphLayers } from '../../../../api/core/graph.js';
 
 /** The fields that determine a stage's position in the dependency graph. */
 interface PlacedStage {
@@ -16,7 +16,7 @@ export function describeWaves(
   stages: readonly PlacedStage[],
   maxConcurrentStages?: number,
 ): string | undefined {
-  const together = layers(stages).filter((layer) => layer.length > 1);
+  const together = computeGraphLayers(stages).filter((layer) => layer.length > 1);
   if (together.length === 0) return undefined;
   const groups = together.map((layer) => layer.map((index) => stages[index]!.name).join(' + ')).join('; ');
   if (maxConcurrentStages === undefined) return groups;

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { commandLine } from '../../testing/command-line.js';
+import { createTestCli } from '../../testing/command-line.js';
 import { createStyle } from '../../core/render/style.js';
-import { judge } from './judge.js';
-import type { Situation } from './judge.js';
+import { assessUpgrade } from './judge.js';
+import type { UpgradeState } from './judge.js';
 import { upgradeLines } from './lines.js';
 import type { LiveRun } from './live-runs.js';
-import { STEPS, stepsBehind } from './steps.js';
+import { BREAKING_CHANGES, breakingChangesAfter } from './steps.js';
 
 const run = (name: string, more: Partial<LiveRun> = {}): LiveRun => ({
   namespace: 'shop',
@@ -29,7 +29,7 @@ const running = (version: string, program: 'bridge' | 'worker' = 'worker') => ({
   build: `${version}-aaaaaaaaaaaa`,
   processes: 1,
 });
-const situation = (more: Partial<Situation> = {}): Situation => ({
+const situation = (more: Partial<UpgradeState> = {}): UpgradeState => ({
   target: { version: '0.2.0', build: '0.2.0-bbbbbbbbbbbb' },
   kept: [],
   programs: [running('0.1.0', 'bridge'), running('0.1.0')],
@@ -38,12 +38,17 @@ const situation = (more: Partial<Situation> = {}): Situation => ({
   ...more,
 });
 const style = createStyle({ color: false, unicode: true });
-const linesOf = (of: Situation): string[] => upgradeLines(of, judge(of), { style, now: 0 });
+const linesOf = (of: UpgradeState): string[] => upgradeLines(of, assessUpgrade(of), { style, now: 0 });
 
 describe('an upgrade', () => {
   it('is safe with active runs that any build can continue', () => {
     const now = situation({ runs: [run('a'), run('b')] });
-    expect(judge(now)).toMatchObject({ from: '0.1.0', direction: 'upgrade', isSafe: true, obstacles: [] });
+    expect(assessUpgrade(now)).toMatchObject({
+      from: '0.1.0',
+      direction: 'upgrade',
+      isSafe: true,
+      obstacles: [],
+    });
     expect(linesOf(now).at(-1)).toBe('safe now: 2 active runs can continue with 0.2.0');
     expect(linesOf(situation()).at(-1)).toBe('safe now: no active runs conflict with 0.2.0');
   });
@@ -51,26 +56,28 @@ describe('an upgrade', () => {
   it('is not safe while a run is pinned to a build that will have no workers, unless the build is kept', () => {
     const runs = [run('a', pinnedTo('0.1.0-aaaaaaaaaaaa')), run('b', pinnedTo('0.2.0-bbbbbbbbbbbb'))];
     const now = situation({ runs });
-    expect(judge(now)).toMatchObject({
+    expect(assessUpgrade(now)).toMatchObject({
       isSafe: false,
       obstacles: [{ reason: 'pinned', runs: ['shop/a'] }],
     });
     expect(linesOf(now).at(-1)).toMatch(
       /^not now: 1 run is pinned to build "0\.1\.0-aaaaaaaaaaaa".*shop\/a.*keep that build's workers.*--keep 0\.1\.0-aaaaaaaaaaaa/,
     );
-    expect(judge(situation({ runs, kept: ['0.1.0-aaaaaaaaaaaa'] })).isSafe).toBe(true);
+    expect(assessUpgrade(situation({ runs, kept: ['0.1.0-aaaaaaaaaaaa'] })).isSafe).toBe(true);
   });
 
   it('is not safe across two minor versions at once', () => {
-    const { obstacles } = judge(situation({ programs: [running('0.1.0')], target: { version: '0.3.0' } }));
+    const { obstacles } = assessUpgrade(
+      situation({ programs: [running('0.1.0')], target: { version: '0.3.0' } }),
+    );
     expect(obstacles).toMatchObject([
       { reason: 'skipped', what: expect.stringContaining('0.1.0') as string },
     ]);
-    expect(judge(situation({ programs: [running('0.1.7')] })).isSafe).toBe(true);
+    expect(assessUpgrade(situation({ programs: [running('0.1.7')] })).isSafe).toBe(true);
   });
 
   it('gives advice about CRDs and mixed versions', () => {
-    const notes = (more: Partial<Situation>): string => judge(situation(more)).notes.join('\n');
+    const notes = (more: Partial<UpgradeState>): string => assessUpgrade(situation(more)).notes.join('\n');
     expect(
       notes({ definitions: [{ kind: 'DRPlan', state: 'older', lacks: ['spec.a'], beyond: [] }] }),
     ).toContain('update the CRDs before');
@@ -87,10 +94,11 @@ describe('an upgrade', () => {
 });
 
 describe('a downgrade', () => {
-  const back = (runs: LiveRun[], to = '0.0.9') => judge(situation({ target: { version: to }, runs }));
+  const checkDowngrade = (runs: LiveRun[], to = '0.0.9') =>
+    assessUpgrade(situation({ target: { version: to }, runs }));
 
   it('is blocked only by the one-way changes that an active run depends on', () => {
-    const reasons = (runs: LiveRun[]): string[] => back(runs).obstacles.map(({ reason }) => reason);
+    const reasons = (runs: LiveRun[]): string[] => checkDowngrade(runs).obstacles.map(({ reason }) => reason);
     expect(reasons([run('a')])).toEqual(['seals', 'queues', 'envelope']);
     expect(reasons([run('a', { inputEncoding: 'binary/zlib' })])).toContain('compression');
     expect(reasons([run('a', { isSealed: false })])).toEqual(['queues', 'envelope']);
@@ -98,21 +106,23 @@ describe('a downgrade', () => {
     expect(reasons([old])).toEqual([]);
     const { workflowId: __, ...waiting } = run('waiting');
     expect(reasons([waiting])).toEqual([]);
-    expect(back([run('a')])).toMatchObject({ direction: 'downgrade', isSafe: false });
-    expect(back([])).toMatchObject({ direction: 'downgrade', isSafe: true });
+    expect(checkDowngrade([run('a')])).toMatchObject({ direction: 'downgrade', isSafe: false });
+    expect(checkDowngrade([])).toMatchObject({ direction: 'downgrade', isSafe: true });
   });
 
   it('is safe if there is no one-way change between the versions', () => {
-    expect(stepsBehind('0.1.0')).toEqual([]);
+    expect(breakingChangesAfter('0.1.0')).toEqual([]);
     expect(
-      judge(situation({ programs: [running('0.1.1')], target: { version: '0.1.0' }, runs: [run('a')] })),
+      assessUpgrade(
+        situation({ programs: [running('0.1.1')], target: { version: '0.1.0' }, runs: [run('a')] }),
+      ),
     ).toMatchObject({ direction: 'downgrade', isSafe: true });
   });
 
   it("has every one-way change documented in its release's changelog and in the manual", () => {
     const manual = readFileSync('docs/operate/upgrading.md', 'utf8');
     const sections = readFileSync('CHANGELOG.md', 'utf8').split(/^## /m);
-    for (const { id, since } of STEPS) {
+    for (const { id, since } of BREAKING_CHANGES) {
       expect(
         sections.find((section) => section.startsWith(since)),
         since,
@@ -124,7 +134,7 @@ describe('a downgrade', () => {
 
 describe('drover upgrade', () => {
   it('changes nothing, and explains how to upgrade', async () => {
-    const { program } = commandLine();
+    const { program } = createTestCli();
     await expect(program.parseAsync(['upgrade'], { from: 'user' })).rejects.toMatchObject({
       message: expect.stringContaining('only checks') as string,
       exitCode: 64,
@@ -135,7 +145,7 @@ describe('drover upgrade', () => {
     ['abc', /not a valid version.*MAJOR\.MINOR\.PATCH/],
     ['99.0.0', /does not know the changes in 99\.0\.0.*run the check with the 99\.0\.0 CLI/],
   ])('rejects --to %s', async (to, message) => {
-    const { program } = commandLine();
+    const { program } = createTestCli();
     const error = await program.parseAsync(['upgrade', '--check', '--to', to], { from: 'user' }).then(
       () => undefined,
       (reason: unknown) => reason as Error & { hints: string[] },

@@ -1,31 +1,31 @@
-import { table } from '../../core/render/table.js';
+import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
 import type { Style } from '../../core/render/style.js';
-import type { Judgement, Situation } from './judge.js';
+import type { UpgradeAssessment, UpgradeState } from './judge.js';
 
 /** Maximum number of CRD fields listed on one line. */
 const MAX_PATHS = 3;
 
 /** Renders the upgrade check as tables and notes, with the result on the last line. */
 export function upgradeLines(
-  situation: Situation,
-  judgement: Judgement,
+  upgradeState: UpgradeState,
+  assessment: UpgradeAssessment,
   { style, now }: { style: Style; now: number },
 ): string[] {
   return [
-    ...programLines(situation, now),
+    ...componentLines(upgradeState, now),
     '',
-    ...definitionLines(situation),
+    ...crdLines(upgradeState),
     '',
-    ...runLines(situation, style),
+    ...runLines(upgradeState, style),
     '',
-    ...judgement.notes.map((note) => `${style.warn('!')} ${oneLine(note)}`),
-    verdictLine(situation, judgement, style),
+    ...assessment.notes.map((note) => `${style.warn('!')} ${oneLine(note)}`),
+    verdictLine(upgradeState, assessment, style),
   ];
 }
 
-function programLines({ programs }: Situation, now: number): string[] {
+function componentLines({ programs }: UpgradeState, now: number): string[] {
   const rows = programs.map(({ program, where, version, build, isPinning, processes, lastSeen }) => [
     program,
     where,
@@ -36,26 +36,26 @@ function programLines({ programs }: Situation, now: number): string[] {
   ]);
   return rows.length === 0
     ? ['no bridge or worker found']
-    : table(['PROGRAM', 'SEEN BY', 'VERSION', 'BUILD', 'COUNT', 'SEEN'], rows);
+    : renderTextTable(['PROGRAM', 'SEEN BY', 'VERSION', 'BUILD', 'COUNT', 'SEEN'], rows);
 }
 
-function definitionLines({ definitions, target }: Situation): string[] {
+function crdLines({ definitions, target }: UpgradeState): string[] {
   const rows = definitions.map(({ kind, state, lacks, beyond }) => [
     kind,
     state === 'other' ? 'neither older nor newer' : state,
     [pathsOf('lacks', lacks), pathsOf('also has', beyond)].filter((text) => text !== '').join('; '),
   ]);
-  return table(['DEFINITION', `BESIDE ${target.version}`, ''], rows);
+  return renderTextTable(['DEFINITION', `BESIDE ${target.version}`, ''], rows);
 }
 
-function pathsOf(words: string, paths: readonly string[]): string {
+function pathsOf(label: string, paths: readonly string[]): string {
   if (paths.length === 0) return '';
   const more = paths.length > MAX_PATHS ? ` and ${paths.length - MAX_PATHS} more` : '';
-  return `${words} ${paths.slice(0, MAX_PATHS).join(', ')}${more}`;
+  return `${label} ${paths.slice(0, MAX_PATHS).join(', ')}${more}`;
 }
 
 /** Groups active runs by worker build and phase. */
-function runLines({ runs }: Situation, style: Style): string[] {
+function runLines({ runs }: UpgradeState, style: Style): string[] {
   const groups = new Map<string, { phase: string; cells: string[]; count: number }>();
   for (const { phase, build, release, workflowId } of runs) {
     const by = workflowId === undefined ? 'not started' : (build?.buildId ?? 'no build');
@@ -71,14 +71,15 @@ function runLines({ runs }: Situation, style: Style): string[] {
     style.phase(phase),
     String(count),
   ]);
-  return table(['RUNS OF BUILD', 'BEGUN BY', 'PHASE', 'COUNT'], rows);
+  return renderTextTable(['RUNS OF BUILD', 'BEGUN BY', 'PHASE', 'COUNT'], rows);
 }
 
-function verdictLine({ runs, target }: Situation, judgement: Judgement, style: Style): string {
-  if (judgement.isSafe) {
-    const going = runs.length === 0 ? 'no active runs conflict' : `${runs.length} active runs can continue`;
-    return `${style.good('safe now')}: ${going} with ${target.version}`;
+function verdictLine({ runs, target }: UpgradeState, assessment: UpgradeAssessment, style: Style): string {
+  if (assessment.isSafe) {
+    const activeRuns =
+      runs.length === 0 ? 'no active runs conflict' : `${runs.length} active runs can continue`;
+    return `${style.good('safe now')}: ${activeRuns} with ${target.version}`;
   }
-  const why = judgement.obstacles.map(({ what, advice }) => `${what}; ${advice}`);
+  const why = assessment.obstacles.map(({ what, advice }) => `${what}; ${advice}`);
   return `${style.bad('not now')}: ${why.map(oneLine).join('; ')}`;
 }

@@ -22,7 +22,7 @@ export interface LiveRun {
 }
 
 /** Maximum number of runs described concurrently. */
-const AT_ONCE = 8;
+const CONCURRENCY = 8;
 
 /**
  * Describes all unfinished executions.
@@ -35,33 +35,33 @@ export async function findLiveRuns(
 ): Promise<LiveRun[]> {
   const live = executions.filter(({ status }) => !isTerminalExecution(status?.phase));
   const found: LiveRun[] = [];
-  for (let at = 0; at < live.length; at += AT_ONCE) {
-    const some = live.slice(at, at + AT_ONCE);
-    found.push(...(await Promise.all(some.map((execution) => lookAt(execution, runs)))));
+  for (let at = 0; at < live.length; at += CONCURRENCY) {
+    const batch = live.slice(at, at + CONCURRENCY);
+    found.push(...(await Promise.all(batch.map((execution) => inspectRun(execution, runs)))));
   }
   return found;
 }
 
-async function lookAt(
+async function inspectRun(
   { metadata, status }: DRPlanExecution,
   runs: Pick<Runs, 'describe' | 'inputEncoding'>,
 ): Promise<LiveRun> {
-  const about = {
+  const base = {
     namespace: metadata.namespace ?? '',
     name: metadata.name,
     phase: status?.phase ?? 'Pending',
     isSealed: false,
   };
   const workflowId = status?.temporal?.workflowId;
-  if (workflowId === undefined) return about;
+  if (workflowId === undefined) return base;
   const [run, inputEncoding] = await Promise.all([
     runs.describe(workflowId, { withStages: true }),
     runs.inputEncoding(workflowId),
   ]);
   // A run that is closed or unknown in Temporal is no longer active. Its status is only lagging.
-  if (run?.state !== 'Running') return about;
+  if (run?.state !== 'Running') return base;
   return {
-    ...about,
+    ...base,
     workflowId,
     isSealed: run.memo?.sealKey !== undefined || status?.temporal?.sealKey !== undefined,
     ...(run.build !== undefined && { build: run.build }),

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { KubeError } from '../../../../kube/error.js';
-import { programsOfCluster, programsOfTemporal } from './programs.js';
+import { listDeployedComponents, componentsFromPollers } from './programs.js';
 
 const deployment = (component: string, image: string, version?: string) => ({
   metadata: {
@@ -16,7 +16,7 @@ const deployment = (component: string, image: string, version?: string) => ({
 const listing = (items: unknown[]) => ({ list: () => Promise.resolve({ items, metadata: {} }) }) as never;
 
 it('reads versions from image tags, and falls back to labels', async () => {
-  const found = await programsOfCluster(
+  const found = await listDeployedComponents(
     listing([
       deployment('bridge', 'registry:5000/drover:0.2.1', '0.1.0'),
       deployment('worker', 'drover@sha256:00', '0.1.0'),
@@ -31,11 +31,13 @@ it('reads versions from image tags, and falls back to labels', async () => {
 
 it('tolerates a forbidden list of Deployments, and reads versions from build IDs', async () => {
   const forbidden = new KubeError('no', { code: 403, reason: 'Forbidden' });
-  expect(await programsOfCluster({ list: () => Promise.reject(forbidden) })).toBeUndefined();
-  const away = new KubeError('no', { code: 0, reason: 'Unreachable' });
-  await expect(programsOfCluster({ list: () => Promise.reject(away) })).rejects.toThrow(away);
+  expect(await listDeployedComponents({ list: () => Promise.reject(forbidden) })).toBeUndefined();
+  const unreachable = new KubeError('no', { code: 0, reason: 'Unreachable' });
+  await expect(listDeployedComponents({ list: () => Promise.reject(unreachable) })).rejects.toThrow(
+    unreachable,
+  );
   const lastSeen = new Date(0);
   const poller = { program: 'worker', isPinning: true, processes: 1, lastSeen } as const;
   const builds = ['0.1.0-3f9a60c2b7d1', 'blue', '0.1.0'].map((build) => ({ ...poller, build }));
-  expect(programsOfTemporal(builds).map(({ version }) => version)).toEqual(['0.1.0', undefined, '0.1.0']);
+  expect(componentsFromPollers(builds).map(({ version }) => version)).toEqual(['0.1.0', undefined, '0.1.0']);
 });

@@ -6,7 +6,7 @@ import { formatVersion, parseVersion } from '../../../../local/program-version.j
 import type { Pollers } from '../../../runs/runs.js';
 
 /** A group of bridge or worker processes, or a Deployment. */
-export interface FoundProgram {
+export interface FoundComponent {
   program: 'bridge' | 'worker';
   /** `Temporal`, or `Deployment NAMESPACE/NAME`. */
   where: string;
@@ -31,9 +31,9 @@ const COMPONENT = 'app.kubernetes.io/component';
 const VERSION = 'app.kubernetes.io/version';
 
 /** Converts Temporal's pollers to components. A build ID starts with its version, unless it was overridden. */
-export const programsOfTemporal = (pollers: readonly Pollers[]): FoundProgram[] =>
+export const componentsFromPollers = (pollers: readonly Pollers[]): FoundComponent[] =>
   pollers.map(({ program, build, isPinning, processes, lastSeen }) => {
-    const version = versionIn(build);
+    const version = extractVersion(build);
     return {
       program,
       where: 'Temporal',
@@ -50,25 +50,28 @@ export const programsOfTemporal = (pollers: readonly Pollers[]): FoundProgram[] 
  *
  * @throws KubeError if the API server does not respond
  */
-export async function programsOfCluster(kube: Pick<KubeClient, 'list'>): Promise<FoundProgram[] | undefined> {
+export async function listDeployedComponents(
+  kube: Pick<KubeClient, 'list'>,
+): Promise<FoundComponent[] | undefined> {
   try {
     const { items } = await kube.list<Deployment>(
       { apiVersion: 'apps/v1', kind: 'Deployment' },
       { labelSelector: `${NAME}=drover` },
     );
-    return items.flatMap((deployment) => programOf(deployment) ?? []);
+    return items.flatMap((deployment) => componentFromDeployment(deployment) ?? []);
   } catch (error) {
     if (error instanceof KubeError && error.code === 403) return undefined;
     throw error;
   }
 }
 
-function programOf({ metadata, spec }: Deployment): FoundProgram | undefined {
+function componentFromDeployment({ metadata, spec }: Deployment): FoundComponent | undefined {
   const program = metadata.labels?.[COMPONENT];
   if (program !== 'bridge' && program !== 'worker') return undefined;
   const image = spec?.template?.spec?.containers?.[0]?.image;
   // Prefer the image tag, because the version label may be stale.
-  const version = versionIn(/:([^/@]+)(@|$)/.exec(image ?? '')?.[1]) ?? versionIn(metadata.labels?.[VERSION]);
+  const version =
+    extractVersion(/:([^/@]+)(@|$)/.exec(image ?? '')?.[1]) ?? extractVersion(metadata.labels?.[VERSION]);
   return {
     program,
     where: `Deployment ${metadata.namespace}/${metadata.name}`,
@@ -78,7 +81,7 @@ function programOf({ metadata, spec }: Deployment): FoundProgram | undefined {
 }
 
 /** Extracts a leading version from a string. Returns undefined for a string such as `blue`. */
-function versionIn(text: string | undefined): string | undefined {
+function extractVersion(text: string | undefined): string | undefined {
   if (text === undefined || !/^v?\d+\.\d+\.\d+/.test(text)) return undefined;
   const version = parseVersion(text.replace(/[-+].*$/, ''));
   return version === undefined ? undefined : formatVersion(version);

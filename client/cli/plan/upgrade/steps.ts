@@ -5,7 +5,7 @@
 import { compareVersions, parseVersion } from '../../../../local/program-version.js';
 import type { LiveRun } from './live-runs.js';
 
-export interface Step {
+export interface BreakingChange {
   /** The ID used in the changelog. */
   id: string;
   /** The first release that includes the change. */
@@ -17,10 +17,11 @@ export interface Step {
 }
 
 /** Reports whether a bridge of version 0.1.0 or later started the run. Earlier bridges did not record their version. */
-const isOfRelease = ({ release, isSealed }: LiveRun): boolean => release !== undefined || isSealed;
+const isStartedByVersionedBridge = ({ release, isSealed }: LiveRun): boolean =>
+  release !== undefined || isSealed;
 
 /** Append new changes here and to the changelog. Keep each one as long as a downgrade past its release is supported. */
-export const STEPS: readonly Step[] = [
+export const BREAKING_CHANGES: readonly BreakingChange[] = [
   {
     id: 'seals',
     since: '0.1.0',
@@ -30,13 +31,13 @@ export const STEPS: readonly Step[] = [
   {
     id: 'queues',
     since: '0.1.0',
-    concerns: isOfRelease,
+    concerns: isStartedByVersionedBridge,
     harm: 'an older build does not poll the task queues for waits and urgent work: the run stalls with NoWorker',
   },
   {
     id: 'envelope',
     since: '0.1.0',
-    concerns: isOfRelease,
+    concerns: isStartedByVersionedBridge,
     harm: 'an older bridge cannot read updates in envelopes: the status stops updating, and the result is never written',
   },
   {
@@ -49,9 +50,9 @@ export const STEPS: readonly Step[] = [
 ];
 
 /** Returns the breaking changes that were introduced after a release. */
-export function stepsBehind(release: string): Step[] {
+export function breakingChangesAfter(release: string): BreakingChange[] {
   const to = parseVersion(release);
-  return STEPS.filter(({ since }) => {
+  return BREAKING_CHANGES.filter(({ since }) => {
     const at = parseVersion(since);
     return to !== undefined && at !== undefined && compareVersions(at, to) > 0;
   });

@@ -8,17 +8,17 @@ import { KubeError } from '../../../../kube/error.js';
 import { ownNamespace } from '../../../../kube/own-namespace.js';
 import { packageVersion } from '../../../../runtime/package-version.js';
 import { createArchiveWriter } from '../backup/archive-writer.js';
-import { collect, noteRuns, readDefinitions } from '../backup/collect.js';
-import type { RunsSeen } from '../backup/collect.js';
-import { ENTRIES } from '../backup/manifest.js';
-import type { Manifest } from '../backup/manifest.js';
-import { createProgress } from '../backup/progress.js';
-import { describeRing, readRing, ringPlaceOf } from '../backup/ring.js';
+import { collectBackupObjects, recordBackupRuns, readInstalledCrdVersions } from '../backup/collect.js';
+import type { BackupRunSummary } from '../backup/collect.js';
+import { BACKUP_CATEGORIES } from '../backup/manifest.js';
+import type { BackupManifest } from '../backup/manifest.js';
+import { createThrottledProgress } from '../backup/progress.js';
+import { describeKeyringLocation, readInstalledKeyring, locateKeyring } from '../backup/ring.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import type { Cluster } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { temporalTarget } from '../../core/temporal.js';
+import { resolveTemporalTarget } from '../../core/temporal.js';
 
 /** Options of `drover backup`. */
 export interface BackupOptions {
@@ -30,17 +30,21 @@ export interface BackupOptions {
 const STDOUT = '-';
 
 /** Writes a backup archive. It never overwrites an existing file, and never leaves a partial one. */
-export async function backup(context: CommandContext, file: string, options: BackupOptions): Promise<number> {
-  const withSecrets = secretsOf(options);
+export async function runBackupCommand(
+  context: CommandContext,
+  file: string,
+  options: BackupOptions,
+): Promise<number> {
+  const withSecrets = shouldIncludeSecrets(options);
   const cluster = await context.openCluster();
-  const write = (to: Writable): Promise<Written> =>
-    writeAll(context, cluster, to, { ...options, withSecrets });
-  const written = file === STDOUT ? await write(process.stdout) : await intoFile(file, write);
-  report(context, file, written);
+  const write = (to: Writable): Promise<WrittenArchive> =>
+    writeBackup(context, cluster, to, { ...options, withSecrets });
+  const written = file === STDOUT ? await write(process.stdout) : await writeFileAtomically(file, write);
+  printSummary(context, file, written);
   return EXIT.ok;
 }
 
-function secretsOf({ withSecrets = false, withoutSecrets = false }: BackupOptions): boolean {
+function shouldIncludeSecrets({ withSecrets = false, withoutSecrets = false }: BackupOptions): boolean {
   if (withSecrets || withoutSecrets) return withSecrets;
   throw usageError(
     'specify whether to include Secrets in the archive',
@@ -49,14 +53,17 @@ function secretsOf({ withSecrets = false, withoutSecrets = false }: BackupOption
   );
 }
 
-interface Written {
-  manifest: Manifest;
+interface WrittenArchive {
+  manifest: BackupManifest;
   bytes: number;
   sha256: string;
 }
 
 /** Writes to a temporary file and renames it, so the file appears only when it is complete. */
-async function intoFile(file: string, write: (to: Writable) => Promise<Written>): Promise<Written> {
+async function writeFileAtomically(
+  file: string,
+  write: (to: Writable) => Promise<WrittenArchive>,
+): Promise<WrittenArchive> {
   if (existsSync(file)) {
     throw new CliError(`${file} already exists and was not overwritten`, {
       hints: ['choose another name, or move the existing file'],
@@ -73,12 +80,12 @@ async function intoFile(file: string, write: (to: Writable) => Promise<Written>)
   }
 }
 
-async function writeAll(
+async function writeBackup(
   context: CommandContext,
   cluster: Cluster,
   to: Writable,
   options: BackupOptions & { withSecrets: boolean },
-): Promise<Written> {
+): Promise<WrittenArchive> {
   const { terminal, environment } = context;
   const { withSecrets } = options;
   const { kube, embedded } = cluster;
@@ -87,28 +94,28 @@ async function writeAll(
     options.systemNamespace ?? (environment.env['DROVER_NAMESPACE'] || undefined),
   );
   const uid = await readClusterUid(kube);
-  const definitions = await readDefinitions(kube, KINDS);
-  if (definitions.length === 0) throw notInstalled(cluster);
+  const definitions = await readInstalledCrdVersions(kube, KINDS);
+  if (definitions.length === 0) throw notInstalledError(cluster);
   const kinds = KINDS.filter(({ plural, group }) =>
     definitions.some(({ name }) => name === `${plural}.${group}`),
   );
   const archive = createArchiveWriter(to, { time: takenAt, keepOpen: to === process.stdout });
-  const progress = createProgress({ note: terminal.note });
-  const seen: RunsSeen = { live: [], namespaceIds: new Set(), namespace: undefined };
+  const progress = createThrottledProgress({ note: terminal.note });
+  const seen: BackupRunSummary = { live: [], namespaceIds: new Set(), namespace: undefined };
   let objects = 0;
   try {
-    if (withSecrets) await addRing(context, cluster, { archive, namespace });
-    for await (const chunk of collect(kube, { kinds, namespace, withSecrets })) {
-      noteRuns(seen, chunk);
+    if (withSecrets) await addKeyring(context, cluster, { archive, namespace });
+    for await (const chunk of collectBackupObjects(kube, { kinds, namespace, withSecrets })) {
+      recordBackupRuns(seen, chunk);
       await archive.add(chunk.sort, chunk.objects);
       objects += chunk.objects.length;
       progress(() => `${objects} objects read, now reading ${chunk.sort}`);
     }
   } catch (error) {
     if (to !== process.stdout) to.destroy();
-    throw told(error);
+    throw explainBackupError(error);
   }
-  const target = temporalTarget(context, cluster, seen.namespace);
+  const target = resolveTemporalTarget(context, cluster, seen.namespace);
   return archive.finish({
     drover: packageVersion(),
     takenAt: takenAt.toISOString(),
@@ -125,27 +132,27 @@ async function writeAll(
   });
 }
 
-async function addRing(
+async function addKeyring(
   { terminal }: CommandContext,
   cluster: Cluster,
   { archive, namespace }: { archive: ReturnType<typeof createArchiveWriter>; namespace: string },
 ): Promise<void> {
-  const place = ringPlaceOf(cluster, namespace);
-  const keys = await readRing(cluster.kube, place);
-  if (keys !== undefined) return archive.add(ENTRIES.ring, [keys]);
+  const location = locateKeyring(cluster, namespace);
+  const keys = await readInstalledKeyring(cluster.kube, location);
+  if (keys !== undefined) return archive.add(BACKUP_CATEGORIES.ring, [keys]);
   terminal.note(
     terminal.noteStyle.warn(
-      `warning: ${describeRing(place)} not found, so the archive has no seal keys; if Drover is installed in another namespace, pass --system-namespace NAME`,
+      `warning: ${describeKeyringLocation(location)} not found, so the archive has no seal keys; if Drover is installed in another namespace, pass --system-namespace NAME`,
     ),
   );
 }
 
-const notInstalled = ({ context, kube }: Cluster): CliError =>
+const notInstalledError = ({ context, kube }: Cluster): CliError =>
   new CliError(`context ${context} (${kube.server}) has no Drover CRDs: there is nothing to back up`, {
     hints: ['check that this is the right cluster'],
   });
 
-function told(error: unknown): unknown {
+function explainBackupError(error: unknown): unknown {
   if (!(error instanceof KubeError)) return error;
   if (error.code === 403) {
     return new CliError(`missing read permissions: ${error.message}; no archive was written`, {
@@ -164,14 +171,18 @@ function told(error: unknown): unknown {
   return error;
 }
 
-function report({ terminal }: CommandContext, file: string, { manifest, bytes, sha256 }: Written): void {
+function printSummary(
+  { terminal }: CommandContext,
+  file: string,
+  { manifest, bytes, sha256 }: WrittenArchive,
+): void {
   const { note, noteStyle: style } = terminal;
   const counts = new Map<string, number>();
   for (const { name, objects } of manifest.entries) {
-    const sort = name.slice(0, name.indexOf('/'));
-    counts.set(sort, (counts.get(sort) ?? 0) + objects);
+    const category = name.slice(0, name.indexOf('/'));
+    counts.set(category, (counts.get(category) ?? 0) + objects);
   }
-  const objects = [...counts].map(([sort, count]) => `${count} ${sort}`).join(', ');
+  const objects = [...counts].map(([category, count]) => `${count} ${category}`).join(', ');
   note(`${file === STDOUT ? 'standard output' : file}: ${bytes} bytes, SHA-256 ${sha256}`);
   note(
     `  from cluster ${manifest.cluster.id} at ${manifest.takenAt}: ${objects === '' ? 'no objects' : objects}`,

@@ -1,22 +1,22 @@
 import { userInfo } from 'node:os';
 import { errorMessage } from '../../../../api/core/errors.js';
-import type { CancelAsked } from '../../../../api/core/cancel.js';
+import type { CancelKind } from '../../../../api/core/cancel.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { requestCancel } from '../../../shared/executions.js';
 import { CliError } from '../../core/cli-error.js';
 import type { Cluster } from '../../core/cluster.js';
-import { confirmIntent } from '../../core/confirm.js';
+import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { printValue, withoutManagedFields } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { getObject, keyFor } from '../resources.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { terminateGone } from '../terminate-gone.js';
+import { terminateOrphanedRun } from '../terminate-gone.js';
 import { watchExecution } from '../watch-execution.js';
 import { openTemporal, workflowIdOf } from '../temporal.js';
-import { executionArgument } from '../name-argument.js';
+import { parseExecutionArgument } from '../name-argument.js';
 
 /** Options of `drover cancel`. */
 export interface CancelOptions {
@@ -29,25 +29,32 @@ export interface CancelOptions {
 }
 
 /** Cancels or terminates a run. */
-export async function cancel(context: CommandContext, text: string, options: CancelOptions): Promise<number> {
-  const name = executionArgument(text);
+export async function runCancelCommand(
+  context: CommandContext,
+  text: string,
+  options: CancelOptions,
+): Promise<number> {
+  const name = parseExecutionArgument(text);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
   const isTermination = options.terminate === true;
   const key = keyFor('DRPlanExecution', namespace, name);
   if (isTermination && (await kube.get(key)) === undefined)
-    return terminateGone(context, cluster, name, options);
-  const execution = await getObject(kube, 'DRPlanExecution', namespace, name, context.say);
+    return terminateOrphanedRun(context, cluster, name, options);
+  const execution = await getObject(kube, 'DRPlanExecution', namespace, name, context.formatCommand);
   const { spec, status } = execution;
   if (isTerminalExecution(status?.phase)) {
     throw new CliError(
       `execution "${name}" has already finished (${status?.phase}); there is nothing to cancel`,
       {
-        hints: spec.operationType === 'Execute' ? [`to revert it: ${context.say(`revert ${name}`)}`] : [],
+        hints:
+          spec.operationType === 'Execute'
+            ? [`to revert it: ${context.formatCommand(`revert ${name}`)}`]
+            : [],
       },
     );
   }
-  await confirmIntent(
+  await confirmAction(
     context.terminal,
     {
       question: isTermination ? `Terminate execution ${name}?` : `Cancel execution ${name}?`,
@@ -57,37 +64,37 @@ export async function cancel(context: CommandContext, text: string, options: Can
         ['plan', spec.planRef],
         ['execution', `${name}, ${spec.operationType}, ${status?.phase ?? 'Pending'}`],
         ...(options.reason === undefined ? [] : [['reason', options.reason] as const]),
-        ...(isTermination ? WHAT_TERMINATION_DOES : []),
+        ...(isTermination ? TERMINATION_STEPS : []),
       ],
-      ...(isTermination && { warnings: warningsOfTermination(execution) }),
-      ...(options.temporalLost === true && { warnings: WARNINGS_OF_LOSS }),
+      ...(isTermination && { warnings: listTerminationWarnings(execution) }),
+      ...(options.temporalLost === true && { warnings: TEMPORAL_LOST_WARNINGS }),
     },
     options.yes === true,
   );
 
   // Send the signal first: the annotation carries no reason, and only the first request is recorded.
   if (options.reason !== undefined || options.force === true)
-    await signal(context, cluster, execution, options);
-  const annotated = await requestCancel(kube, { namespace, name }, askedBy(options));
+    await sendCancelSignal(context, cluster, execution, options);
+  const annotated = await requestCancel(kube, { namespace, name }, getCancelKind(options));
   if (isTermination) return awaitTermination(context, kube, annotated, options.output);
   context.terminal.note(`requested cancellation of ${namespace}/${name}`);
-  context.terminal.note(`next: ${context.say(`watch ${name}`)}`);
+  context.terminal.note(`next: ${context.formatCommand(`watch ${name}`)}`);
   if (options.output !== undefined)
     await printValue(context.terminal, withoutManagedFields(annotated), options.output);
   return EXIT.ok;
 }
 
-const askedBy = ({ terminate = false, temporalLost = false }: CancelOptions): CancelAsked =>
+const getCancelKind = ({ terminate = false, temporalLost = false }: CancelOptions): CancelKind =>
   terminate ? 'terminate' : temporalLost ? 'temporalLost' : 'cancel';
 
 /** Nothing can be settled for a run that cannot be reached. */
-const WARNINGS_OF_LOSS = [
+const TEMPORAL_LOST_WARNINGS = [
   'if the recorded Temporal still exists, the run continues there: make sure that it is permanently lost',
   'actions that the run had started are not stopped: check their effects before the plan runs again',
 ];
 
 /** The bridge's termination steps, in order. */
-const WHAT_TERMINATION_DOES = [
+const TERMINATION_STEPS = [
   ['ends', 'the run in Temporal, without graceful cancellation; stages that still respond cancel themselves'],
   [
     'settles',
@@ -97,12 +104,12 @@ const WHAT_TERMINATION_DOES = [
 ] as const;
 
 /** Reasons of the Progressing condition that mean a normal cancel cannot reach the run. */
-const OUT_OF_REACH: ReadonlySet<string> = new Set(['WorkflowTaskFailing', 'NoWorker', 'Settling']);
+const UNCANCELABLE_REASONS: ReadonlySet<string> = new Set(['WorkflowTaskFailing', 'NoWorker', 'Settling']);
 
-function warningsOfTermination({ metadata, spec, status }: DRPlanExecution): string[] {
+function listTerminationWarnings({ metadata, spec, status }: DRPlanExecution): string[] {
   const reason = status?.conditions?.find(({ type }) => type === 'Progressing')?.reason ?? '';
   return [
-    ...(OUT_OF_REACH.has(reason)
+    ...(UNCANCELABLE_REASONS.has(reason)
       ? []
       : [
           `the status shows that workers are still executing this run: "cancel ${metadata.name}" stops it gracefully`,
@@ -128,7 +135,7 @@ async function awaitTermination(
   return code === EXIT.interrupted ? code : EXIT.ok;
 }
 
-async function signal(
+async function sendCancelSignal(
   context: CommandContext,
   cluster: Cluster,
   execution: DRPlanExecution,

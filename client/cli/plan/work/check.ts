@@ -1,12 +1,12 @@
-import { type CheckResult, runChecks } from '../clusternet/checks.js';
-import { chooseMembers, Scratch } from '../clusternet/installation.js';
-import { confirmIntent } from '../../core/confirm.js';
+import { type ClusternetCheckResult, runClusternetChecks } from '../clusternet/checks.js';
+import { selectCheckMembers, ClusternetCheckFixture } from '../clusternet/installation.js';
+import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { onInterrupt } from '../../core/interrupt.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
-import { table } from '../../core/render/table.js';
+import { renderTextTable } from '../../core/render/table.js';
 
 /** Options of `drover check clusternet`. */
 export interface ClusternetOptions {
@@ -24,60 +24,60 @@ export async function checkClusternet(context: CommandContext, options: Clustern
   const { terminal } = context;
   const { kube, context: name } = await context.openCluster();
   const interrupt = onInterrupt();
-  const scratch = new Scratch(kube, context.options.namespace);
+  const fixture = new ClusternetCheckFixture(kube, context.options.namespace);
   try {
-    const [first, second] = await chooseMembers(kube, options.clusters, interrupt.signal);
+    const [first, second] = await selectCheckMembers(kube, options.clusters, interrupt.signal);
     if (first === undefined) throw new Error('no cluster was chosen');
-    await confirmIntent(
+    await confirmAction(
       terminal,
       {
         question: 'Deploy a ConfigMap to these clusters and remove it again?',
         facts: [
           ['parent', `context ${name} (${kube.server})`],
           ['clusters', [first, second].flatMap((one) => one?.binding ?? []).join(', ')],
-          ['namespace', scratch.namespace],
-          ['object names', `${scratch.name}…`],
+          ['namespace', fixture.namespace],
+          ['object names', `${fixture.name}…`],
         ],
       },
       options.yes === true,
     );
     const timeoutMs = options.timeout * 1000;
-    const results = await runChecks(
-      { scratch, first, second, times: { timeoutMs, quietMs: QUIET_MS }, signal: interrupt.signal },
+    const results = await runClusternetChecks(
+      { scratch: fixture, first, second, times: { timeoutMs, quietMs: QUIET_MS }, signal: interrupt.signal },
       ({ check, result, detail }) => {
         if (result !== 'held') terminal.note(`${result}: ${check}: ${detail}`);
       },
     );
-    await report(context, results, options.output);
+    await printResults(context, results, options.output);
     if (interrupt.interrupted()) return EXIT.interrupted;
     return results.some(({ result }) => result === 'failed') ? EXIT.invalid : EXIT.ok;
   } finally {
     interrupt.dispose();
-    await cleanUp(context, scratch, options);
+    await cleanUp(context, fixture, options);
   }
 }
 
 async function cleanUp(
   { terminal }: CommandContext,
-  scratch: Scratch,
+  fixture: ClusternetCheckFixture,
   { keep, timeout }: ClusternetOptions,
 ): Promise<void> {
-  if (scratch.made.length === 0) return;
+  if (fixture.made.length === 0) return;
   if (keep === true) {
     terminal.note('objects kept because of --keep:');
-    for (const { kind, namespace, name } of scratch.made) {
+    for (const { kind, namespace, name } of fixture.made) {
       terminal.note(`  ${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`);
     }
     return;
   }
-  const left = await scratch.remove(timeout * 1000);
-  if (left.length > 0)
-    terminal.note(`still present after ${timeout} s: ${left.join(', ')}; delete them manually`);
+  const remaining = await fixture.remove(timeout * 1000);
+  if (remaining.length > 0)
+    terminal.note(`still present after ${timeout} s: ${remaining.join(', ')}; delete them manually`);
 }
 
-async function report(
+async function printResults(
   { terminal }: CommandContext,
-  results: readonly CheckResult[],
+  results: readonly ClusternetCheckResult[],
   output: OutputFormat | undefined,
 ): Promise<void> {
   if (output !== undefined) {
@@ -92,5 +92,5 @@ async function report(
     check,
     detail,
   ]);
-  for (const line of table(['RESULT', 'TIME', 'CHECK', 'DETAIL'], rows)) terminal.out(line);
+  for (const line of renderTextTable(['RESULT', 'TIME', 'CHECK', 'DETAIL'], rows)) terminal.out(line);
 }

@@ -4,8 +4,8 @@ import type { DRPolicy } from '../../../../api/plan/schema/policy.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { anyKindOf } from '../other-kinds.js';
-import { describeAny, getAny } from '../../core/any-kind.js';
+import { findOtherKind } from '../other-kinds.js';
+import { describeGenericObject, getObjectOfKind } from '../../core/any-kind.js';
 import type { Cluster } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -13,33 +13,34 @@ import { asList, printValue, withoutManagedFields } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { type DescribeOptions, describeExecution } from '../render/describe-execution.js';
 import { describePlan, describeWorkflow } from '../render/describe-plan.js';
-import { keyFor, KINDS, notFound } from '../resources.js';
+import { keyFor, KINDS, buildNotFoundError } from '../resources.js';
 import type { Kind, ObjectOf } from '../resources.js';
 import { describePolicy } from '../render/describe-policy.js';
 import { openTemporal, workflowIdOf } from '../temporal.js';
-import { temporalTarget } from '../../core/temporal.js';
-import { nameOf } from '../name-argument.js';
+import { resolveTemporalTarget } from '../../core/temporal.js';
+import { parseNameArgument } from '../name-argument.js';
 
 /** The kinds that a bare name can refer to. Policies are excluded, because not every user can read them. */
-const NAMED: readonly Kind[] = ['DRPlanExecution', 'DRPlan', 'DRWorkflow'];
+const DEFAULT_KINDS: readonly Kind[] = ['DRPlanExecution', 'DRPlan', 'DRWorkflow'];
 
 /** Describes the objects that match a name. */
-export async function describe(
+export async function runDescribeCommand(
   context: CommandContext,
   text: string,
   format: OutputFormat | undefined,
 ): Promise<number> {
-  const other = text.includes('/') ? await anyKindOf(text.split('/', 1)[0] ?? '') : undefined;
+  const other = text.includes('/') ? await findOtherKind(text.split('/', 1)[0] ?? '') : undefined;
   if (other !== undefined)
     return describeOther(context, other, { name: text.slice(text.indexOf('/') + 1), format });
-  const { kind, name } = nameOf(text, KINDS);
+  const { kind, name } = parseNameArgument(text, KINDS);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const kinds = kind === undefined ? NAMED : [kind];
+  const kinds = kind === undefined ? DEFAULT_KINDS : [kind];
   const objects = (
     await Promise.all(kinds.map((each) => kube.get<ObjectOf[Kind]>(keyFor(each, namespace, name))))
   ).filter((object) => object !== undefined);
-  if (objects.length === 0) throw await notFound(kube, kinds, { namespace, name, say: context.say });
+  if (objects.length === 0)
+    throw await buildNotFoundError(kube, kinds, { namespace, name, formatCommand: context.formatCommand });
 
   const { terminal } = context;
   if (format !== undefined) {
@@ -60,12 +61,12 @@ async function describeOther(
   { name, format }: { name: string; format: OutputFormat | undefined },
 ): Promise<number> {
   const { kube, namespace } = await context.openCluster();
-  const object = await getAny(kube, kind, { namespace, name, say: context.say });
+  const object = await getObjectOfKind(kube, kind, { namespace, name, formatCommand: context.formatCommand });
   const { terminal } = context;
   if (format !== undefined) await printValue(terminal, withoutManagedFields(object), format);
   else {
     const options = { style: terminal.outStyle, now: context.now() };
-    for (const line of describeAny(kind, object, options)) terminal.out(line);
+    for (const line of describeGenericObject(kind, object, options)) terminal.out(line);
   }
   return EXIT.ok;
 }
@@ -84,7 +85,7 @@ async function describeObject(
     case 'DRPlanExecution': {
       const execution = object as DRPlanExecution;
       const temporalUi = cluster.embedded?.endpoints.temporalUi ?? undefined;
-      const temporalState = await stateInTemporal(context, cluster, execution);
+      const temporalState = await describeTemporalState(context, cluster, execution);
       return describeExecution(execution, {
         ...options,
         ...(temporalUi !== undefined && { temporalUi }),
@@ -106,31 +107,34 @@ async function workflowLookup(
   kube: KubeClient,
   plan: DRPlan,
 ): Promise<(reference: { name: string; namespace?: string }) => DRWorkflow | undefined> {
-  const placeOf = (reference: { name: string; namespace?: string }): string =>
+  const namespacedName = (reference: { name: string; namespace?: string }): string =>
     `${reference.namespace ?? plan.metadata.namespace ?? 'default'}/${reference.name}`;
-  const places = new Set(
-    plan.spec.stages.flatMap((stage) => stage.workflows.map(({ workflowRef }) => placeOf(workflowRef))),
+  const keys = new Set(
+    plan.spec.stages.flatMap((stage) =>
+      stage.workflows.map(({ workflowRef }) => namespacedName(workflowRef)),
+    ),
   );
   const found = new Map<string, DRWorkflow>();
   await Promise.all(
-    [...places].map(async (place) => {
-      const [namespace = '', name = ''] = place.split('/');
+    [...keys].map(async (key) => {
+      const [namespace = '', name = ''] = key.split('/');
       const workflow = await kube.get<DRWorkflow>(keyFor('DRWorkflow', namespace, name));
-      if (workflow !== undefined) found.set(place, workflow);
+      if (workflow !== undefined) found.set(key, workflow);
     }),
   );
-  return (reference) => found.get(placeOf(reference));
+  return (reference) => found.get(namespacedName(reference));
 }
 
 /** For an active run, describes its state in Temporal and whether a worker is processing it. */
-async function stateInTemporal(
+async function describeTemporalState(
   context: CommandContext,
   cluster: Cluster,
   execution: DRPlanExecution,
 ): Promise<string | undefined> {
   const { status } = execution;
   if (isTerminalExecution(status?.phase) || status?.temporal === undefined) return undefined;
-  if (temporalTarget(context, cluster, execution.status?.temporal?.namespace) === undefined) return undefined;
+  if (resolveTemporalTarget(context, cluster, execution.status?.temporal?.namespace) === undefined)
+    return undefined;
   try {
     const temporal = await openTemporal(context, cluster, execution);
     try {

@@ -6,18 +6,18 @@ import type { Cluster } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { type ImportedObject, importObjects } from '../import/convert.js';
-import type { Effect } from '../import/finding.js';
+import type { ImportEffect } from '../import/finding.js';
 import { rewriteFiles, writeConverted } from '../import/write.js';
-import { surroundingsIn } from '../manifests/cluster-surroundings.js';
-import { isDrObject, pickObjects } from '../manifests/objects.js';
+import { loadExternalObjects } from '../manifests/cluster-surroundings.js';
+import { isDrObject, selectDroverObjects } from '../manifests/objects.js';
 import { parseManifests } from '../manifests/parse.js';
-import { readSources, readStdin, type SourceText } from '../manifests/sources.js';
-import { NO_SURROUNDINGS, type Surroundings } from '../manifests/surroundings.js';
+import { readManifestSources, readStdin, type SourceText } from '../manifests/sources.js';
+import { NO_EXTERNAL_OBJECTS, type ExternalObjects } from '../manifests/surroundings.js';
 import { asList, printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
-import { cut, oneLine } from '../../core/render/text.js';
+import { truncateToWidth, oneLine } from '../../core/render/text.js';
 import type { Style } from '../../core/render/style.js';
-import { listObjects, wordOf } from '../resources.js';
+import { listObjects, getSingularKindName } from '../resources.js';
 
 /** Options of `drover import`. */
 export interface ImportOptions {
@@ -32,49 +32,50 @@ export interface ImportOptions {
 }
 
 /** Reads and converts bcs-drplan-controller objects. Exits with code 1 if one would be rejected. */
-export async function importAll(
+export async function runImportCommand(
   context: CommandContext,
   paths: readonly string[],
   options: ImportOptions,
 ): Promise<number> {
-  refuseNonsense(paths, options);
+  validateOptions(paths, options);
   const { terminal } = context;
   const cluster = options.cluster === true ? await context.openCluster() : undefined;
   const { texts, faults, namespace } =
     cluster !== undefined
       ? await readCluster(cluster, options.allNamespaces === true)
       : {
-          ...(await readSources(paths, () => readStdin(process.stdin))),
+          ...(await readManifestSources(paths, () => readStdin(process.stdin))),
           namespace: context.options.namespace ?? 'default',
         };
   const files = texts.map(parseManifests);
-  const picked = pickObjects(
+  const picked = selectDroverObjects(
     files.flatMap((file) => file.objects),
     namespace,
   );
   // bcs-drplan-controller has no other kinds.
   const objects = picked.objects.filter(isDrObject);
   const unreadable = [...faults, ...files.flatMap((file) => file.faults)];
-  const around: Surroundings =
-    cluster === undefined ? NO_SURROUNDINGS : await surroundingsIn(cluster.kube, objects);
-  const imported = importObjects(objects, options, around);
+  const external: ExternalObjects =
+    cluster === undefined ? NO_EXTERNAL_OBJECTS : await loadExternalObjects(cluster.kube, objects);
+  const imported = importObjects(objects, options, external);
   const written = options.to === undefined ? [] : await writeConverted(options.to, imported);
   if (options.write === true) {
     // Rewriting a file would drop the parts that could not be parsed.
-    const whole = files.filter((file) => file.faults.length === 0);
-    written.push(...(await rewriteFiles(whole, imported)));
+    const parsedFiles = files.filter((file) => file.faults.length === 0);
+    written.push(...(await rewriteFiles(parsedFiles, imported)));
   }
   const findings = imported.flatMap((object) => object.findings);
-  const of = (effect: Effect): number => findings.filter((finding) => finding.effect === effect).length;
+  const countEffect = (effect: ImportEffect): number =>
+    findings.filter((finding) => finding.effect === effect).length;
   if (options.output === undefined) {
     const { outStyle: style } = terminal;
     for (const { file, line, column, message } of unreadable) {
       terminal.out(`${style.bad('unreadable')} ${oneLine(file)}:${line}:${column}: ${oneLine(message)}`);
     }
-    for (const line of imported.flatMap((object) => describe(object, style))) terminal.out(line);
+    for (const line of imported.flatMap((object) => formatFindings(object, style))) terminal.out(line);
     for (const file of written) terminal.note(`wrote ${file}`);
     terminal.note(
-      `${imported.length} objects: ${of('blocked')} refused, ${of('differs')} different, ${of('changed')} ${written.length > 0 ? 'converted' : 'to convert'}, ${of('note')} notes`,
+      `${imported.length} objects: ${countEffect('blocked')} refused, ${countEffect('differs')} different, ${countEffect('changed')} ${written.length > 0 ? 'converted' : 'to convert'}, ${countEffect('note')} notes`,
     );
   } else {
     await printValue(
@@ -95,10 +96,10 @@ export async function importAll(
       options.output,
     );
   }
-  return of('blocked') > 0 || unreadable.length > 0 ? EXIT.invalid : EXIT.ok;
+  return countEffect('blocked') > 0 || unreadable.length > 0 ? EXIT.invalid : EXIT.ok;
 }
 
-function refuseNonsense(paths: readonly string[], options: ImportOptions): void {
+function validateOptions(paths: readonly string[], options: ImportOptions): void {
   if ((options.cluster === true) === paths.length > 0) {
     throw usageError('specify either files or --cluster', 'import plans/', 'import --cluster -n NAMESPACE');
   }
@@ -122,11 +123,11 @@ function refuseNonsense(paths: readonly string[], options: ImportOptions): void 
 /** Serializes the cluster's objects as source texts, so they are parsed like files. */
 async function readCluster(
   { kube, namespace, context: name }: Cluster,
-  everywhere: boolean,
+  allNamespaces: boolean,
 ): Promise<{ texts: SourceText[]; faults: []; namespace: string }> {
   const lists = await Promise.all(
     (Object.keys(PLURALS) as Kind[]).map((kind) =>
-      listObjects(kube, kind, everywhere ? undefined : namespace),
+      listObjects(kube, kind, allNamespaces ? undefined : namespace),
     ),
   );
   const texts = lists.flat().map((object) => ({
@@ -136,28 +137,28 @@ async function readCluster(
   return { texts, faults: [], namespace };
 }
 
-const WORDS: Record<Effect, string> = {
+const EFFECT_LABELS: Record<ImportEffect, string> = {
   blocked: 'refused  ',
   differs: 'different',
   changed: 'convert  ',
   note: 'note     ',
 };
 
-function describe({ source, findings }: ImportedObject, style: Style): string[] {
+function formatFindings({ source, findings }: ImportedObject, style: Style): string[] {
   if (findings.length === 0) return [];
-  const tones: Record<Effect, (text: string) => string> = {
+  const tones: Record<ImportEffect, (text: string) => string> = {
     blocked: style.bad,
     differs: style.warn,
     changed: style.good,
     note: style.dim,
   };
   const where = `${oneLine(source.source.file)}:${source.source.locate('').line}`;
-  const title = `${wordOf(source.kind)} ${cut(oneLine(`${source.namespace}/${source.name}`), 200)}`;
+  const title = `${getSingularKindName(source.kind)} ${truncateToWidth(oneLine(`${source.namespace}/${source.name}`), 200)}`;
   return [
     `${style.bold(title)} ${style.dim(where)}`,
     ...findings.map(
       ({ effect, code, path, message }) =>
-        `  ${tones[effect](WORDS[effect])} ${code} ${cut(oneLine(`${path}: ${message}`), 800)}`,
+        `  ${tones[effect](EFFECT_LABELS[effect])} ${code} ${truncateToWidth(oneLine(`${path}: ${message}`), 800)}`,
     ),
   ];
 }

@@ -2,7 +2,7 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, rename, rm, symlink, writeFil
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { commandLine } from '../../testing/command-line.js';
+import { createTestCli } from '../../testing/command-line.js';
 
 let dir: string;
 beforeEach(async () => {
@@ -11,7 +11,7 @@ beforeEach(async () => {
 afterEach(() => rm(dir, { recursive: true, force: true }));
 
 async function drover(...args: string[]) {
-  const { program, out, notes, codes } = commandLine();
+  const { program, out, notes, codes } = createTestCli();
   await program.parseAsync(args, { from: 'user' });
   return { output: [...out, ...notes].join('\n'), code: codes[0] };
 }

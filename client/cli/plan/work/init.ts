@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { API_VERSION } from '../../../../api/core/group.js';
 import { schemaFileOf } from '../../../../api/core/json-schema.js';
 import { packageRoot } from '../../../../runtime/package-root.js';
-import { type CommandContext, quoted } from '../../core/context.js';
+import { type CommandContext, quoteShellWord } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { writeNewFiles } from '../../core/write-new-files.js';
 
@@ -49,17 +49,17 @@ async function readStarterFiles(): Promise<Map<string, string>> {
   return files;
 }
 
-function listNextCommands({ say, options, environment }: CommandContext, dir: string): string[] {
+function listNextCommands({ formatCommand, options, environment }: CommandContext, dir: string): string[] {
   const { kubeconfig, context, useCurrentCluster } = options;
   const hasCluster =
     environment.asKubectlPlugin || (kubeconfig ?? context ?? useCurrentCluster) !== undefined;
   const files = TEMPLATES.filter(({ kind }) => kind !== 'DRPlanExecution').map(
-    ({ file }) => `-f ${quoted(join(dir, file))}`,
+    ({ file }) => `-f ${quoteShellWord(join(dir, file))}`,
   );
   return [
-    ...(hasCluster ? [] : [say('up')]),
-    say(`kubectl apply ${files.join(' ')}`),
-    say('run failover --name first-run --watch'),
-    say('revert first-run --watch'),
+    ...(hasCluster ? [] : [formatCommand('up')]),
+    formatCommand(`kubectl apply ${files.join(' ')}`),
+    formatCommand('run failover --name first-run --watch'),
+    formatCommand('revert first-run --watch'),
   ];
 }

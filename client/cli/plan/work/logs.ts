@@ -7,15 +7,15 @@ import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { onInterrupt } from '../../core/interrupt.js';
 import { entryKey, type LogEntry, sortEntries } from '../log-sources/entry.js';
-import { readEvents } from '../log-sources/events.js';
+import { readExecutionEvents } from '../log-sources/events.js';
 import { readLogFiles } from '../log-sources/files.js';
 import type { HistoryReader } from '../log-sources/history.js';
 import { statusEntries } from '../log-sources/status.js';
 import { logLine } from '../render/log-line.js';
 import { getObject } from '../resources.js';
 import { openTemporal } from '../temporal.js';
-import { type TemporalAccess, temporalTarget } from '../../core/temporal.js';
-import { executionArgument } from '../name-argument.js';
+import { type TemporalAccess, resolveTemporalTarget } from '../../core/temporal.js';
+import { parseExecutionArgument } from '../name-argument.js';
 
 /** Options of `drover logs`. */
 export interface LogsOptions {
@@ -26,8 +26,12 @@ export interface LogsOptions {
 const FOLLOW_PAUSE_MS = 1000;
 
 /** Prints a run's timeline. With `--follow`, continues until the run finishes. */
-export async function logs(context: CommandContext, text: string, options: LogsOptions): Promise<number> {
-  const name = executionArgument(text);
+export async function runLogsCommand(
+  context: CommandContext,
+  text: string,
+  options: LogsOptions,
+): Promise<number> {
+  const name = parseExecutionArgument(text);
   const cluster = await context.openCluster();
   const sources = createSources(context, cluster);
   const interrupt = onInterrupt();
@@ -40,7 +44,7 @@ export async function logs(context: CommandContext, text: string, options: LogsO
         'DRPlanExecution',
         cluster.namespace,
         name,
-        context.say,
+        context.formatCommand,
       );
       const ended = isTerminalExecution(execution.status?.phase);
       for (const entry of sortEntries(await sources.read(execution))) {
@@ -73,25 +77,25 @@ interface Sources {
 
 /** Combines all log sources. A source that fails is reported once and skipped, because the others are still useful. */
 function createSources(context: CommandContext, cluster: Cluster): Sources {
-  const complaints = new Set<string>();
+  const failedSources = new Set<string>();
   let temporal: Promise<TemporalAccess> | undefined;
   let reader: HistoryReader | undefined;
 
-  async function orNothing(what: string, work: () => Promise<LogEntry[]>): Promise<LogEntry[]> {
+  async function readOrSkip(what: string, work: () => Promise<LogEntry[]>): Promise<LogEntry[]> {
     try {
       return await work();
     } catch (error) {
       const text = `skipping ${what}: ${errorMessage(error)}`;
-      if (!complaints.has(what)) context.terminal.note(context.terminal.noteStyle.warn(text));
-      complaints.add(what);
+      if (!failedSources.has(what)) context.terminal.note(context.terminal.noteStyle.warn(text));
+      failedSources.add(what);
       return [];
     }
   }
 
   async function history(execution: DRPlanExecution): Promise<LogEntry[]> {
     const workflowId = execution.status?.temporal?.workflowId;
-    if (workflowId === undefined || complaints.has('Temporal')) return [];
-    if (temporalTarget(context, cluster, execution.status?.temporal?.namespace) === undefined) {
+    if (workflowId === undefined || failedSources.has('Temporal')) return [];
+    if (resolveTemporalTarget(context, cluster, execution.status?.temporal?.namespace) === undefined) {
       throw new Error('its address is unknown; pass --temporal HOST:PORT or set TEMPORAL_ADDRESS');
     }
     temporal ??= openTemporal(context, cluster, execution);
@@ -108,17 +112,17 @@ function createSources(context: CommandContext, cluster: Cluster): Sources {
 
   return {
     async read(execution) {
-      const marks = [execution.metadata.uid, execution.status?.temporal?.workflowId].filter(
-        (mark) => mark !== undefined,
+      const markers = [execution.metadata.uid, execution.status?.temporal?.workflowId].filter(
+        (marker) => marker !== undefined,
       );
       const groups = await Promise.all([
         Promise.resolve(statusEntries(execution)),
-        orNothing('Events', () => readEvents(cluster.kube, execution)),
-        orNothing('Temporal', () => history(execution)),
-        orNothing('log files', () =>
+        readOrSkip('Events', () => readExecutionEvents(cluster.kube, execution)),
+        readOrSkip('Temporal', () => history(execution)),
+        readOrSkip('log files', () =>
           cluster.embedded === undefined
             ? Promise.resolve([])
-            : readLogFiles(cluster.embedded.paths.logs, marks),
+            : readLogFiles(cluster.embedded.paths.logs, markers),
         ),
       ]);
       return groups.flat();

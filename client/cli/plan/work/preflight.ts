@@ -4,9 +4,9 @@ import type { ActionPreflight, Finding } from '../../../../activities/plan/prefl
 import { CliError } from '../../core/cli-error.js';
 import { type CommandContext, temporalAddress } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { pickObjects } from '../manifests/objects.js';
+import { selectDroverObjects } from '../manifests/objects.js';
 import { parseManifests } from '../manifests/parse.js';
-import { readSources, readStdin } from '../manifests/sources.js';
+import { readManifestSources, readStdin } from '../manifests/sources.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { parseParams } from '../params.js';
@@ -14,7 +14,7 @@ import { preflightPlan, type PreflightReport } from '../preflight.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
 import { getObject } from '../resources.js';
-import { nameOf } from '../name-argument.js';
+import { parseNameArgument } from '../name-argument.js';
 
 /** Options of `drover preflight`. */
 export interface PreflightOptions {
@@ -28,31 +28,32 @@ export interface PreflightOptions {
 }
 
 /** Tests a plan with a server-side dry run. Exits with code 1 if there are problems. */
-export async function check(
+export async function runPreflightCommand(
   context: CommandContext,
   text: string,
   options: PreflightOptions,
 ): Promise<number> {
-  const name = nameOf(text, ['DRPlan']).name;
+  const name = parseNameArgument(text, ['DRPlan']).name;
   const { terminal } = context;
   const params = parseParams(options.param ?? []);
   const cluster = await context.openCluster();
-  const own = await ownFiles(options.file ?? [], cluster.namespace);
+  const fromFiles = await readPlanFiles(options.file ?? [], cluster.namespace);
   const plan =
-    own.plans.find(({ metadata }) => metadata.name === name && metadata.namespace === cluster.namespace) ??
-    (await getObject(cluster.kube, 'DRPlan', cluster.namespace, name, context.say));
+    fromFiles.plans.find(
+      ({ metadata }) => metadata.name === name && metadata.namespace === cluster.namespace,
+    ) ?? (await getObject(cluster.kube, 'DRPlan', cluster.namespace, name, context.formatCommand));
   const report = await preflightPlan(cluster, {
     plan,
-    workflows: own.workflows,
+    workflows: fromFiles.workflows,
     params,
     temporal: temporalAddress(context),
     ...(options.runMode !== undefined && { runMode: options.runMode }),
     ...(options.serviceAccount !== undefined && { serviceAccount: options.serviceAccount }),
   });
   if (options.output === undefined) {
-    for (const line of linesOf(report, terminal.outStyle)) terminal.out(line);
-    if (options.render === true) for (const text of renderedOf(report)) terminal.out(text);
-    terminal.note(summaryOf(report));
+    for (const line of formatPreflightFindings(report, terminal.outStyle)) terminal.out(line);
+    if (options.render === true) for (const text of formatRenderedWrites(report)) terminal.out(text);
+    terminal.note(formatPreflightSummary(report));
   } else {
     await printValue(
       terminal,
@@ -60,16 +61,16 @@ export async function check(
       options.output,
     );
   }
-  const doubtful = options.strict === true && report.warnings + report.untried > 0;
-  return report.problems > 0 || doubtful ? EXIT.invalid : EXIT.ok;
+  const failsStrict = options.strict === true && report.warnings + report.untried > 0;
+  return report.problems > 0 || failsStrict ? EXIT.invalid : EXIT.ok;
 }
 
-async function ownFiles(
+async function readPlanFiles(
   paths: readonly string[],
   namespace: string,
 ): Promise<{ plans: DRPlan[]; workflows: DRWorkflow[] }> {
   if (paths.length === 0) return { plans: [], workflows: [] };
-  const { texts, faults } = await readSources(paths, () => readStdin(process.stdin));
+  const { texts, faults } = await readManifestSources(paths, () => readStdin(process.stdin));
   const parsed = texts.map(parseManifests);
   const [fault] = [...faults, ...parsed.flatMap((file) => file.faults)];
   if (fault !== undefined) {
@@ -77,7 +78,7 @@ async function ownFiles(
       exitCode: EXIT.invalid,
     });
   }
-  const { objects } = pickObjects(
+  const { objects } = selectDroverObjects(
     parsed.flatMap((file) => file.objects),
     namespace,
   );
@@ -88,7 +89,7 @@ async function ownFiles(
 
 const withoutWrites = ({ writes: _, ...action }: ActionPreflight): Omit<ActionPreflight, 'writes'> => action;
 
-const WORDS: Record<Finding['level'], string> = {
+const LEVEL_LABELS: Record<Finding['level'], string> = {
   ok: 'ok',
   warning: 'warning',
   problem: 'problem',
@@ -96,18 +97,18 @@ const WORDS: Record<Finding['level'], string> = {
 };
 
 /** Formats one line per finding. */
-export function linesOf({ actions }: PreflightReport, style: Style): string[] {
+export function formatPreflightFindings({ actions }: PreflightReport, style: Style): string[] {
   const tones = { ok: style.good, warning: style.warn, problem: style.bad, untried: style.dim };
   return actions.flatMap(({ stage, workflow, action, type, findings }) =>
     findings.map(({ level, reason, message }) => {
       const where = style.bold(`${oneLine(stage)}/${oneLine(workflow)}/${oneLine(action)}`);
       const why = level === 'problem' || level === 'warning' ? `${reason}: ` : '';
-      return `${where} ${style.dim(type)} ${tones[level](WORDS[level])}: ${why}${oneLine(message)}`;
+      return `${where} ${style.dim(type)} ${tones[level](LEVEL_LABELS[level])}: ${why}${oneLine(message)}`;
     }),
   );
 }
 
-function renderedOf({ actions }: PreflightReport): string[] {
+function formatRenderedWrites({ actions }: PreflightReport): string[] {
   return actions.flatMap(({ stage, workflow, action, writes }) =>
     writes.map(
       ({ operation, object }) =>
@@ -116,7 +117,13 @@ function renderedOf({ actions }: PreflightReport): string[] {
   );
 }
 
-export function summaryOf({ identity, actions, problems, warnings, untried }: PreflightReport): string {
+export function formatPreflightSummary({
+  identity,
+  actions,
+  problems,
+  warnings,
+  untried,
+}: PreflightReport): string {
   const count = (number: number, word: string): string => `${number} ${word}${number === 1 ? '' : 's'}`;
   return `${count(actions.length, 'action')} as ${identity}: ${count(problems, 'problem')}, ${count(warnings, 'warning')}, ${untried} not tried; nothing was changed`;
 }

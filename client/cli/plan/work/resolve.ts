@@ -1,14 +1,14 @@
 import { userInfo } from 'node:os';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import { CliError } from '../../core/cli-error.js';
-import { confirmIntent } from '../../core/confirm.js';
+import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { nearNames } from '../../../../api/core/near.js';
+import { findSimilarNames } from '../../../../api/core/near.js';
 import { getObject } from '../resources.js';
 import { PAUSE_ANSWERS, type PauseAnswer } from '../pause-answers.js';
 import { openTemporal, workflowIdOf } from '../temporal.js';
-import { executionArgument } from '../name-argument.js';
+import { parseExecutionArgument } from '../name-argument.js';
 
 /** Options of `drover retry`, `skip` and `abort`. */
 export interface ResolveOptions {
@@ -18,29 +18,29 @@ export interface ResolveOptions {
 }
 
 /** Sends retry, skip or abort to a paused run. */
-export async function resolve(
+export async function resolvePausedRun(
   context: CommandContext,
   answer: PauseAnswer,
   text: string,
   options: ResolveOptions,
 ): Promise<number> {
-  const name = executionArgument(text);
+  const name = parseExecutionArgument(text);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const execution = await getObject(kube, 'DRPlanExecution', namespace, name, context.say);
+  const execution = await getObject(kube, 'DRPlanExecution', namespace, name, context.formatCommand);
   const { spec, status } = execution;
   if (isTerminalExecution(status?.phase)) {
     throw new CliError(`execution "${name}" has already finished (${status?.phase}), so it is not paused`);
   }
   const stages = (status?.stageStatuses ?? []).map((stage) => stage.name);
   if (options.stage !== undefined && !stages.includes(options.stage)) {
-    const near = nearNames(options.stage, stages, 1)[0];
+    const near = findSimilarNames(options.stage, stages, 1)[0];
     throw new CliError(`execution "${name}" has no stage "${options.stage}"`, {
       hints: [near === undefined ? `its stages: ${stages.join(', ')}` : `did you mean "${near}"?`],
     });
   }
   const workflowId = workflowIdOf(execution);
-  await confirmIntent(
+  await confirmAction(
     context.terminal,
     {
       question: `Send ${answer} to execution ${name}?`,
@@ -67,6 +67,6 @@ export async function resolve(
     await temporal.close();
   }
   context.terminal.note(`sent ${answer} to ${namespace}/${name}`);
-  context.terminal.note(`next: ${context.say(`watch ${name}`)}`);
+  context.terminal.note(`next: ${context.formatCommand(`watch ${name}`)}`);
   return EXIT.ok;
 }

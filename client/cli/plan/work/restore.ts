@@ -5,25 +5,30 @@ import type { KubeClient } from '../../../../kube/client.js';
 import { isAlreadyExists } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { ownNamespace } from '../../../../kube/own-namespace.js';
-import { BrokenArchive, openArchive } from '../backup/archive.js';
+import { InvalidArchiveError, openArchive } from '../backup/archive.js';
 import type { Archive } from '../backup/archive.js';
-import { ENTRIES } from '../backup/manifest.js';
-import { createProgress } from '../backup/progress.js';
-import { recreatable } from '../backup/restorable.js';
+import { BACKUP_CATEGORIES } from '../backup/manifest.js';
+import { createThrottledProgress } from '../backup/progress.js';
+import { stripServerFields } from '../backup/restorable.js';
 import { restoreObjects } from '../backup/restore-objects.js';
-import type { Restored } from '../backup/restore-objects.js';
-import { addToRing, describeRing, readRing, ringPlaceOf } from '../backup/ring.js';
-import type { RingKeys } from '../backup/ring.js';
-import { compare } from '../backup/target.js';
-import type { Comparison } from '../backup/target.js';
+import type { RestoreCounts } from '../backup/restore-objects.js';
+import {
+  addKeysToKeyring,
+  describeKeyringLocation,
+  readInstalledKeyring,
+  locateKeyring,
+} from '../backup/ring.js';
+import type { EncodedKeyringKeys } from '../backup/ring.js';
+import { compareArchiveWithCluster } from '../backup/target.js';
+import type { ArchiveComparison } from '../backup/target.js';
 import { CliError } from '../../core/cli-error.js';
 import type { Cluster } from '../../core/cluster.js';
-import { confirmIntent } from '../../core/confirm.js';
+import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { endOtherRuns, findOtherRuns } from '../../installation/other-runs.js';
-import { table } from '../../core/render/table.js';
-import { openTemporalOf, temporalTarget } from '../../core/temporal.js';
+import { formatTerminateRunsCommand, findOtherClusterRuns } from '../../installation/other-runs.js';
+import { renderTextTable } from '../../core/render/table.js';
+import { openClusterTemporal, resolveTemporalTarget } from '../../core/temporal.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 
 /** Options of `drover restore`. */
@@ -36,32 +41,32 @@ export interface RestoreOptions {
 }
 
 /** State shared by the steps of a restore. */
-interface Restore {
+interface RestoreSession {
   context: CommandContext;
   cluster: Cluster;
   archive: Archive;
-  found: Comparison;
+  found: ArchiveComparison;
   /** Namespaces to create first: those of the objects, and the installation namespace for the seal keys. */
   missing: readonly string[];
   /** The installation namespace. */
   namespace: string;
-  progress: ReturnType<typeof createProgress>;
+  progress: ReturnType<typeof createThrottledProgress>;
 }
 
 /** Restores an archive. Nothing is written until the whole archive is verified. */
-export async function restore(
+export async function runRestoreCommand(
   context: CommandContext,
   file: string,
   options: RestoreOptions,
 ): Promise<number> {
   const { terminal, environment } = context;
-  const progress = createProgress({ note: terminal.note });
-  const archive = await open(file, (bytes) => {
+  const progress = createThrottledProgress({ note: terminal.note });
+  const archive = await openBackupFile(file, (bytes) => {
     progress(() => `${file}: ${Math.round(bytes / 1024 / 1024)} MiB checked`);
   });
   try {
     const cluster = await context.openCluster();
-    const found = await compare(cluster.kube, archive, {
+    const found = await compareArchiveWithCluster(cluster.kube, archive, {
       kinds: restorableKinds(),
       onProgress: progress,
     });
@@ -72,31 +77,31 @@ export async function restore(
         undefined,
     );
     const missing = await missingNamespaces({ cluster, archive, found, namespace });
-    const all: Restore = { context, cluster, archive, found, missing, namespace, progress };
-    refuseMissingKinds(found);
+    const session: RestoreSession = { context, cluster, archive, found, missing, namespace, progress };
+    assertKindsServed(found);
     for (const line of comparisonLines(archive, found)) terminal.out(line);
-    refuseWhatIsThere(all, options);
-    refuseMissingNamespaces(all, options);
-    for (const warning of await warningsOf(all))
+    assertClusterEmpty(session, options);
+    assertNamespacesExist(session, options);
+    for (const warning of await listWarnings(session))
       terminal.note(terminal.noteStyle.warn(`warning: ${warning}`));
     if (options.dryRun === true) {
       terminal.note('nothing was restored: --dry-run');
       return EXIT.ok;
     }
-    await confirm(all, file, options);
-    await carryOut(all, options);
-    await tellRuns(all);
+    await confirm(session, file, options);
+    await executeRestore(session, options);
+    await reportUnmanagedRuns(session);
     return EXIT.ok;
   } finally {
     await archive.close();
   }
 }
 
-async function open(file: string, onProgress: (bytes: number) => void): Promise<Archive> {
+async function openBackupFile(file: string, onProgress: (bytes: number) => void): Promise<Archive> {
   try {
     return await openArchive(file, onProgress);
   } catch (error) {
-    if (error instanceof BrokenArchive) {
+    if (error instanceof InvalidArchiveError) {
       throw new CliError(`${file} is not a usable backup: ${error.message}; nothing was restored`, {
         hints: ['use another copy of the archive, or an older backup'],
         cause: error,
@@ -114,7 +119,7 @@ const restorableKinds = () => [
   ...KINDS.filter(({ scope }) => scope === 'Namespaced'),
 ];
 
-function refuseMissingKinds({ missingKinds }: Comparison): void {
+function assertKindsServed({ missingKinds }: ArchiveComparison): void {
   if (missingKinds.length === 0) return;
   throw new CliError(
     `this cluster does not serve these kinds in the archive: ${missingKinds.join(', ')}; nothing was restored`,
@@ -127,7 +132,7 @@ function refuseMissingKinds({ missingKinds }: Comparison): void {
   );
 }
 
-function comparisonLines(archive: Archive, { rows }: Comparison): string[] {
+function comparisonLines(archive: Archive, { rows }: ArchiveComparison): string[] {
   const counted = rows.map(({ kind, inArchive, inCluster, both }) => [
     kind.words,
     String(inArchive),
@@ -136,11 +141,11 @@ function comparisonLines(archive: Archive, { rows }: Comparison): string[] {
   ]);
   const more = (
     [
-      ['snapshots', ENTRIES.snapshots],
-      ['prior state', ENTRIES.priorState],
+      ['snapshots', BACKUP_CATEGORIES.snapshots],
+      ['prior state', BACKUP_CATEGORIES.priorState],
     ] as const
   ).map(([word, sort]) => [word, String(archive.count(sort)), '', String(archive.count(sort))]);
-  return table(['WHAT', 'IN ARCHIVE', 'IN CLUSTER', 'TO RESTORE'], [...counted, ...more]);
+  return renderTextTable(['WHAT', 'IN ARCHIVE', 'IN CLUSTER', 'TO RESTORE'], [...counted, ...more]);
 }
 
 async function missingNamespaces({
@@ -148,19 +153,22 @@ async function missingNamespaces({
   archive,
   found,
   namespace,
-}: Pick<Restore, 'cluster' | 'archive' | 'found' | 'namespace'>): Promise<string[]> {
-  const place = ringPlaceOf(cluster, namespace);
-  if (archive.count(ENTRIES.ring) === 0 || place.kind === 'file') return found.missingNamespaces;
-  const key = { apiVersion: 'v1', kind: 'Namespace', name: place.namespace };
+}: Pick<RestoreSession, 'cluster' | 'archive' | 'found' | 'namespace'>): Promise<string[]> {
+  const location = locateKeyring(cluster, namespace);
+  if (archive.count(BACKUP_CATEGORIES.ring) === 0 || location.kind === 'file') return found.missingNamespaces;
+  const key = { apiVersion: 'v1', kind: 'Namespace', name: location.namespace };
   if ((await cluster.kube.get(key)) !== undefined) return found.missingNamespaces;
-  return [...new Set([...found.missingNamespaces, place.namespace])];
+  return [...new Set([...found.missingNamespaces, location.namespace])];
 }
 
 /** Prevents accidentally mixing a backup with the objects of a live system. */
-function refuseWhatIsThere({ found: { rows }, cluster }: Restore, { merge = false }: RestoreOptions): void {
-  const there = rows.filter(({ inCluster }) => inCluster > 0);
-  if (merge || there.length === 0) return;
-  const what = there
+function assertClusterEmpty(
+  { found: { rows }, cluster }: RestoreSession,
+  { merge = false }: RestoreOptions,
+): void {
+  const existing = rows.filter(({ inCluster }) => inCluster > 0);
+  if (merge || existing.length === 0) return;
+  const what = existing
     .map(({ kind, inCluster }) => `${inCluster} ${inCluster === 1 ? kind.word : kind.words}`)
     .join(', ');
   throw new CliError(
@@ -174,7 +182,10 @@ function refuseWhatIsThere({ found: { rows }, cluster }: Restore, { merge = fals
   );
 }
 
-function refuseMissingNamespaces({ missing }: Restore, { createNamespaces = false }: RestoreOptions): void {
+function assertNamespacesExist(
+  { missing }: RestoreSession,
+  { createNamespaces = false }: RestoreOptions,
+): void {
   if (createNamespaces || missing.length === 0) return;
   throw new CliError(
     `the cluster is missing ${missing.length === 1 ? 'namespace' : 'namespaces'} ${missing.join(', ')}; nothing was restored`,
@@ -188,18 +199,21 @@ function refuseMissingNamespaces({ missing }: Restore, { createNamespaces = fals
 }
 
 /** Lists warnings to show before the restore: what the archive lacks, and which runs will not resume. */
-async function warningsOf({ archive, found, cluster, namespace }: Restore): Promise<string[]> {
+async function listWarnings({ archive, found, cluster, namespace }: RestoreSession): Promise<string[]> {
   const { manifest } = archive;
   const warnings: string[] = [];
-  const ring = ringPlaceOf(cluster, namespace);
+  const keyring = locateKeyring(cluster, namespace);
   if (manifest.secrets === 'left out') {
     warnings.push(
       'the archive has no Secrets: reverts that restore objects fail (PriorStateMissing), unless the prior-state Secrets are restored from another backup',
     );
   }
-  if (archive.count(ENTRIES.ring) === 0 && (await readRing(cluster.kube, ring)) === undefined) {
+  if (
+    archive.count(BACKUP_CATEGORIES.ring) === 0 &&
+    (await readInstalledKeyring(cluster.kube, keyring)) === undefined
+  ) {
     warnings.push(
-      `the archive has no seal keys, and ${describeRing(ring)} does not exist: runs that are active in Temporal stall (NotSealed); restore the Secret before the first bridge starts`,
+      `the archive has no seal keys, and ${describeKeyringLocation(keyring)} does not exist: runs that are active in Temporal stall (NotSealed); restore the Secret before the first bridge starts`,
     );
   }
   if (manifest.live.length > 0) {
@@ -220,12 +234,12 @@ async function warningsOf({ archive, found, cluster, namespace }: Restore): Prom
 const MAX_NAMED = 5;
 
 function confirm(
-  { context, cluster, archive, found, missing }: Restore,
+  { context, cluster, archive, found, missing }: RestoreSession,
   file: string,
   options: RestoreOptions,
 ): Promise<void> {
   const { manifest, sha256 } = archive;
-  return confirmIntent(
+  return confirmAction(
     context.terminal,
     {
       question: 'Restore this backup?',
@@ -242,15 +256,15 @@ function confirm(
   );
 }
 
-async function carryOut(all: Restore, options: RestoreOptions): Promise<void> {
-  const { context, cluster, archive, missing, progress, namespace } = all;
+async function executeRestore(session: RestoreSession, options: RestoreOptions): Promise<void> {
+  const { context, cluster, archive, missing, progress, namespace } = session;
   const { terminal } = context;
   const { kube } = cluster;
-  if (options.createNamespaces === true) for (const name of missing) await makeNamespace(kube, name);
+  if (options.createNamespaces === true) for (const name of missing) await createNamespace(kube, name);
   // Restore the keyring first, so that a bridge that starts in the meantime uses these keys instead of generating its
   // own.
-  const ring = await restoreRing(all);
-  if (ring !== undefined) terminal.note(ring);
+  const keyring = await restoreKeyring(session);
+  if (keyring !== undefined) terminal.note(keyring);
   const kinds = restorableKinds();
   const done = await restoreObjects({
     kube,
@@ -260,11 +274,11 @@ async function carryOut(all: Restore, options: RestoreOptions): Promise<void> {
     onProgress: progress,
   });
   for (const line of done.map(describeRestored)) terminal.note(line);
-  const claim = await restoreClaim(all, namespace);
+  const claim = await restoreClaim(session, namespace);
   if (claim !== undefined) terminal.note(claim);
 }
 
-async function makeNamespace(kube: KubeClient, name: string): Promise<void> {
+async function createNamespace(kube: KubeClient, name: string): Promise<void> {
   try {
     await kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
   } catch (error) {
@@ -273,25 +287,25 @@ async function makeNamespace(kube: KubeClient, name: string): Promise<void> {
 }
 
 /** @returns a message that describes the result */
-async function restoreRing({ cluster, archive, namespace }: Restore): Promise<string | undefined> {
-  if (archive.count(ENTRIES.ring) === 0) return undefined;
+async function restoreKeyring({ cluster, archive, namespace }: RestoreSession): Promise<string | undefined> {
+  if (archive.count(BACKUP_CATEGORIES.ring) === 0) return undefined;
   const { kube } = cluster;
-  const place = ringPlaceOf(cluster, namespace);
+  const location = locateKeyring(cluster, namespace);
   const added: string[] = [];
-  for await (const keys of archive.objects<RingKeys>(ENTRIES.ring))
-    added.push(...(await addToRing(kube, place, keys)));
-  return `seal keys: ${added.length === 0 ? 'already present' : `${added.join(', ')} added to ${describeRing(place)}`}`;
+  for await (const keys of archive.objects<EncodedKeyringKeys>(BACKUP_CATEGORIES.ring))
+    added.push(...(await addKeysToKeyring(kube, location, keys)));
+  return `seal keys: ${added.length === 0 ? 'already present' : `${added.join(', ')} added to ${describeKeyringLocation(location)}`}`;
 }
 
 /** The cluster ID claim is valid only for the cluster that the backup was taken from. */
 async function restoreClaim(
-  { cluster, archive, found }: Restore,
+  { cluster, archive, found }: RestoreSession,
   namespace: string,
 ): Promise<string | undefined> {
   if (found.cluster.uid !== archive.manifest.cluster.uid) return undefined;
-  for await (const claim of archive.objects<KubeObject>(ENTRIES.claim)) {
+  for await (const claim of archive.objects<KubeObject>(BACKUP_CATEGORIES.claim)) {
     try {
-      await cluster.kube.create(recreatable({ ...claim, metadata: { ...claim.metadata, namespace } }));
+      await cluster.kube.create(stripServerFields({ ...claim, metadata: { ...claim.metadata, namespace } }));
       return `cluster ID claim: restored ConfigMap ${namespace}/${CLAIM_CONFIG_MAP}`;
     } catch (error) {
       if (!isAlreadyExists(error)) throw error;
@@ -300,7 +314,7 @@ async function restoreClaim(
   return undefined;
 }
 
-function describeRestored({ sort, made, kept, left }: Restored): string {
+function describeRestored({ sort, made, kept, left }: RestoreCounts): string {
   const parts = [
     `${made} restored`,
     ...(kept > 0 ? [`${kept} already present`] : []),
@@ -313,14 +327,14 @@ function describeRestored({ sort, made, kept, left }: Restored): string {
  * Reports the runs that this cluster will not manage: those that were active at backup time, and open runs of other
  * clusters.
  */
-async function tellRuns({ context, cluster, archive, found }: Restore): Promise<void> {
+async function reportUnmanagedRuns({ context, cluster, archive, found }: RestoreSession): Promise<void> {
   const { terminal } = context;
   const { live, temporal } = archive.manifest;
   for (const { execution, phase, workflowId } of live)
     terminal.out(
       `was ${phase} at backup time: ${execution}${workflowId === null ? '' : `, run ${workflowId}`}`,
     );
-  const target = temporalTarget(context, cluster, temporal.namespace ?? undefined);
+  const target = resolveTemporalTarget(context, cluster, temporal.namespace ?? undefined);
   if (target === undefined) {
     terminal.note(
       'did not check Temporal for open runs of other clusters: pass --temporal HOST:PORT, or run "drover doctor"',
@@ -328,17 +342,17 @@ async function tellRuns({ context, cluster, archive, found }: Restore): Promise<
     return;
   }
   try {
-    const access = await openTemporalOf(context, cluster, {
+    const access = await openClusterTemporal(context, cluster, {
       recordedNamespace: temporal.namespace ?? undefined,
       whose: 'the archive',
     });
     try {
-      for (const { cluster: id, workflowIds } of await findOtherRuns(access.runs, found.cluster.uid)) {
+      for (const { cluster: id, workflowIds } of await findOtherClusterRuns(access.runs, found.cluster.uid)) {
         terminal.out(`open Temporal runs of cluster ${id}: ${workflowIds.join(', ')}`);
         terminal.note(
           '  this cluster will not resume or clean up these runs; if that cluster is permanently lost:',
         );
-        terminal.note(`  ${endOtherRuns(id, target.namespace)}`);
+        terminal.note(`  ${formatTerminateRunsCommand(id, target.namespace)}`);
       }
     } finally {
       await access.close();

@@ -1,15 +1,15 @@
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { buildRevertSpec, findRevertObstacle, type RevertObstacle } from '../../../shared/executions.js';
 import { CliError } from '../../core/cli-error.js';
-import { confirmIntent } from '../../core/confirm.js';
+import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
-import { restoredFrom } from '../backup/restored-from.js';
-import { executionName } from '../../../shared/execution-name.js';
+import { inspectRestoredExecution } from '../backup/restored-from.js';
+import { generateExecutionName } from '../../../shared/execution-name.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { age } from '../../core/render/time.js';
 import { getObject } from '../resources.js';
-import { afterCreate, createExecution } from '../start-execution.js';
-import { executionArgument } from '../name-argument.js';
+import { reportCreatedExecution, createExecution } from '../start-execution.js';
+import { parseExecutionArgument } from '../name-argument.js';
 
 /** Options of `drover revert`. */
 export interface RevertOptions {
@@ -21,18 +21,22 @@ export interface RevertOptions {
 }
 
 /** Creates the execution that reverts another execution. */
-export async function revert(context: CommandContext, text: string, options: RevertOptions): Promise<number> {
-  const targetName = executionArgument(text);
+export async function runRevertCommand(
+  context: CommandContext,
+  text: string,
+  options: RevertOptions,
+): Promise<number> {
+  const targetName = parseExecutionArgument(text);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const target = await getObject(kube, 'DRPlanExecution', namespace, targetName, context.say);
-  refuseWhatCannotBeReverted(target, context);
+  const target = await getObject(kube, 'DRPlanExecution', namespace, targetName, context.formatCommand);
+  assertRevertible(target, context);
 
   const { planRef } = target.spec;
-  const name = options.name ?? executionName(planRef, 'Revert');
+  const name = options.name ?? generateExecutionName(planRef, 'Revert');
   const { phase, completionTime } = target.status ?? {};
-  const restored = await restoredFrom(kube, target);
-  await confirmIntent(
+  const restored = await inspectRestoredExecution(kube, target);
+  await confirmAction(
     context.terminal,
     {
       question: `Undo execution ${targetName}?`,
@@ -51,29 +55,29 @@ export async function revert(context: CommandContext, text: string, options: Rev
   );
   const spec = buildRevertSpec(target, options.force);
   const execution = await createExecution(kube, { namespace, name, spec });
-  return afterCreate(context, cluster, execution, options);
+  return reportCreatedExecution(context, cluster, execution, options);
 }
 
-function refuseWhatCannotBeReverted(target: DRPlanExecution, { say }: CommandContext): void {
+function assertRevertible(target: DRPlanExecution, { formatCommand }: CommandContext): void {
   const obstacle = findRevertObstacle(target);
   if (obstacle !== undefined)
-    throw new CliError(obstacle.message, { hints: listHints(obstacle, target, say) });
+    throw new CliError(obstacle.message, { hints: listHints(obstacle, target, formatCommand) });
 }
 
 function listHints(
   obstacle: RevertObstacle,
   { metadata, spec }: DRPlanExecution,
-  say: CommandContext['say'],
+  formatCommand: CommandContext['formatCommand'],
 ): string[] {
   switch (obstacle.kind) {
     case 'isRevert':
-      return [`to apply the changes again, run the plan: ${say(`run ${spec.planRef}`)}`];
+      return [`to apply the changes again, run the plan: ${formatCommand(`run ${spec.planRef}`)}`];
     case 'notEnded':
       return [
-        `wait for it: ${say(`watch ${metadata.name}`)}`,
-        `or cancel it first: ${say(`cancel ${metadata.name}`)}`,
+        `wait for it: ${formatCommand(`watch ${metadata.name}`)}`,
+        `or cancel it first: ${formatCommand(`cancel ${metadata.name}`)}`,
       ];
     case 'reverted':
-      return [`details: ${say(`describe ${obstacle.by}`)}`];
+      return [`details: ${formatCommand(`describe ${obstacle.by}`)}`];
   }
 }

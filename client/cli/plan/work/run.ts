@@ -4,19 +4,19 @@ import type { DRPlan, DRWorkflow, Parameter } from '../../../../api/plan/types.j
 import type { KubeClient } from '../../../../kube/client.js';
 import { CliError } from '../../core/cli-error.js';
 import type { Cluster } from '../../core/cluster.js';
-import { confirmIntent } from '../../core/confirm.js';
-import { type CommandContext, quoted, temporalAddress } from '../../core/context.js';
+import { confirmAction } from '../../core/confirm.js';
+import { type CommandContext, quoteShellWord, temporalAddress } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { executionName } from '../../../shared/execution-name.js';
-import { missingAccount } from '../missing-account.js';
+import { generateExecutionName } from '../../../shared/execution-name.js';
+import { checkServiceAccountExists } from '../missing-account.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { parseParams } from '../params.js';
 import { preflightPlan } from '../preflight.js';
 import { getObject, keyFor } from '../resources.js';
-import { afterCreate, createExecution } from '../start-execution.js';
-import { unreadParams } from '../unread-params.js';
-import { linesOf, summaryOf } from './preflight.js';
-import { nameOf } from '../name-argument.js';
+import { reportCreatedExecution, createExecution } from '../start-execution.js';
+import { findUnusedParams } from '../unread-params.js';
+import { formatPreflightFindings, formatPreflightSummary } from './preflight.js';
+import { parseNameArgument } from '../name-argument.js';
 
 /** Options of `drover run`. */
 export interface RunOptions {
@@ -32,17 +32,21 @@ export interface RunOptions {
 }
 
 /** Creates an execution of a plan. */
-export async function run(context: CommandContext, text: string, options: RunOptions): Promise<number> {
-  const planName = nameOf(text, ['DRPlan']).name;
+export async function executePlanCommand(
+  context: CommandContext,
+  text: string,
+  options: RunOptions,
+): Promise<number> {
+  const planName = parseNameArgument(text, ['DRPlan']).name;
   const params = parseParams(options.param ?? []);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const plan = await getObject(kube, 'DRPlan', namespace, planName, context.say);
-  refuseWhatCannotStart(plan, options, context);
+  const plan = await getObject(kube, 'DRPlan', namespace, planName, context.formatCommand);
+  assertPlanCanStart(plan, options, context);
 
-  if (options.preflight === true) await tryFirst(context, cluster, plan, params, options);
-  const name = options.name ?? executionName(planName, 'Execute');
-  await confirmIntent(
+  if (options.preflight === true) await runPreflightCheck(context, cluster, plan, params, options);
+  const name = options.name ?? generateExecutionName(planName, 'Execute');
+  await confirmAction(
     context.terminal,
     {
       question: `Execute plan ${planName}?`,
@@ -59,7 +63,7 @@ export async function run(context: CommandContext, text: string, options: RunOpt
           : [['parameters', params.map((param) => `${param.name}=${param.value}`).join(' ')] as const]),
         ['execution', name],
       ],
-      warnings: await doubts(kube, plan, params),
+      warnings: await listWarnings(kube, plan, params),
     },
     options.yes === true,
   );
@@ -75,11 +79,11 @@ export async function run(context: CommandContext, text: string, options: RunOpt
       ...(options.rerun === true && { rerun: 'Allowed' as const }),
     },
   });
-  return afterCreate(context, cluster, execution, options);
+  return reportCreatedExecution(context, cluster, execution, options);
 }
 
 /** Runs the preflight check, and stops before anything is created if the plan would fail. */
-async function tryFirst(
+async function runPreflightCheck(
   context: CommandContext,
   cluster: Cluster,
   plan: DRPlan,
@@ -93,8 +97,8 @@ async function tryFirst(
     ...(runMode !== undefined && { runMode }),
   });
   const { note, noteStyle } = context.terminal;
-  for (const line of linesOf(report, noteStyle)) note(line);
-  note(summaryOf(report));
+  for (const line of formatPreflightFindings(report, noteStyle)) note(line);
+  note(formatPreflightSummary(report));
   if (report.problems === 0) return;
   throw new CliError(`plan "${plan.metadata.name}" failed the preflight check; nothing was started`, {
     hints: ['fix the problems above, or run it without --preflight'],
@@ -103,14 +107,14 @@ async function tryFirst(
 }
 
 /** Fails early with the error that the bridge would otherwise report in the execution's status. */
-function refuseWhatCannotStart(plan: DRPlan, options: RunOptions, context: CommandContext): void {
+function assertPlanCanStart(plan: DRPlan, options: RunOptions, context: CommandContext): void {
   const { metadata, status } = plan;
   const holder = status?.currentExecution;
   if (holder !== undefined) {
     throw new CliError(`plan "${metadata.name}" is busy with execution "${holder.name}"`, {
       hints: [
-        `watch it: ${context.say(`watch ${holder.name}`)}`,
-        `or cancel it: ${context.say(`cancel ${holder.name}`)}`,
+        `watch it: ${context.formatCommand(`watch ${holder.name}`)}`,
+        `or cancel it: ${context.formatCommand(`cancel ${holder.name}`)}`,
       ],
     });
   }
@@ -120,24 +124,30 @@ function refuseWhatCannotStart(plan: DRPlan, options: RunOptions, context: Comma
     const ready = status.conditions?.find(({ type }) => type === 'Ready');
     throw new CliError(
       `plan "${metadata.name}" is Invalid${ready === undefined ? '' : `: ${ready.reason}: ${ready.message}`}`,
-      { hints: [`fix the plan, then try again; details: ${context.say(`describe plan/${metadata.name}`)}`] },
+      {
+        hints: [
+          `fix the plan, then try again; details: ${context.formatCommand(`describe plan/${metadata.name}`)}`,
+        ],
+      },
     );
   }
-  const forExecuted = options.mode !== undefined && options.mode !== 'Install';
-  if (status?.phase === 'Executed' && options.rerun !== true && !forExecuted) {
+  const modeAllowsExecuted = options.mode !== undefined && options.mode !== 'Install';
+  if (status?.phase === 'Executed' && options.rerun !== true && !modeAllowsExecuted) {
     const last = status.executedBy?.name ?? status.lastExecutionRef;
-    const again = [
+    const rerunArgs = [
       'run',
       metadata.name,
       '--rerun',
-      ...(options.param ?? []).map((param) => `-p ${quoted(param)}`),
+      ...(options.param ?? []).map((param) => `-p ${quoteShellWord(param)}`),
     ];
     throw new CliError(
       `plan "${metadata.name}" has already been executed${last === undefined ? '' : ` ("${last}")`}`,
       {
         hints: [
-          ...(last === undefined ? [] : [`revert that run first: ${context.say(`revert ${last}`)}`]),
-          `or run it again without reverting: ${context.say(again.join(' '))}, or with --mode Upgrade or Delete`,
+          ...(last === undefined
+            ? []
+            : [`revert that run first: ${context.formatCommand(`revert ${last}`)}`]),
+          `or run it again without reverting: ${context.formatCommand(rerunArgs.join(' '))}, or with --mode Upgrade or Delete`,
         ],
       },
     );
@@ -151,20 +161,22 @@ function describeSize({ spec, status }: DRPlan): string {
 }
 
 /** Lists the warnings to show in the confirmation prompt, such as unused parameters. */
-async function doubts(kube: KubeClient, plan: DRPlan, params: readonly Parameter[]): Promise<string[]> {
+async function listWarnings(kube: KubeClient, plan: DRPlan, params: readonly Parameter[]): Promise<string[]> {
   const warnings: string[] = [];
   if (plan.status?.phase === undefined) warnings.push('the bridge has not validated this plan yet');
   const { namespace = 'default' } = plan.metadata;
   const name = plan.spec.serviceAccountName ?? '';
-  const missing = isAccountName(name) ? await missingAccount(kube, { namespace, name }) : undefined;
+  const missing = isAccountName(name)
+    ? await checkServiceAccountExists(kube, { namespace, name })
+    : undefined;
   if (missing !== undefined) warnings.push(missing);
   if (params.length === 0) return warnings;
-  const workflows = await workflowsOf(kube, plan);
-  warnings.push(...unreadParams(params, plan, workflows));
+  const workflows = await fetchWorkflows(kube, plan);
+  warnings.push(...findUnusedParams(params, plan, workflows));
   return warnings;
 }
 
-async function workflowsOf(kube: KubeClient, plan: DRPlan): Promise<DRWorkflow[]> {
+async function fetchWorkflows(kube: KubeClient, plan: DRPlan): Promise<DRWorkflow[]> {
   const references = new Map(
     plan.spec.stages.flatMap((stage) =>
       stage.workflows.map(({ workflowRef }) => {

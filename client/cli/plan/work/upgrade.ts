@@ -2,22 +2,22 @@ import { readFile } from 'node:fs/promises';
 import { clusterId } from '../../../../api/core/cluster-id.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
 import { compareVersions, parseVersion } from '../../../../local/program-version.js';
-import { buildName } from '../../../../runtime/build-name.js';
+import { defaultBuildName } from '../../../../runtime/build-name.js';
 import { bundlePath } from '../../../../runtime/bundle-path.js';
 import { packageVersion } from '../../../../runtime/package-version.js';
 import { usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
-import { readDefinitionGaps } from '../../core/definition-gaps.js';
+import { readCrdGaps } from '../../core/definition-gaps.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { listObjects } from '../resources.js';
-import { openTemporalOf } from '../../core/temporal.js';
-import { judge } from '../upgrade/judge.js';
-import type { Situation } from '../upgrade/judge.js';
+import { openClusterTemporal } from '../../core/temporal.js';
+import { assessUpgrade } from '../upgrade/judge.js';
+import type { UpgradeState } from '../upgrade/judge.js';
 import { upgradeLines } from '../upgrade/lines.js';
 import { findLiveRuns } from '../upgrade/live-runs.js';
-import { programsOfCluster, programsOfTemporal } from '../upgrade/programs.js';
+import { listDeployedComponents, componentsFromPollers } from '../upgrade/programs.js';
 
 /** Options of `drover upgrade`. */
 export interface UpgradeOptions {
@@ -28,7 +28,7 @@ export interface UpgradeOptions {
 }
 
 /** Reports whether it is safe to upgrade to this CLI's release now, or to downgrade to an older one. */
-export async function upgrade(context: CommandContext, options: UpgradeOptions): Promise<number> {
+export async function runUpgradeCommand(context: CommandContext, options: UpgradeOptions): Promise<number> {
   if (options.check !== true)
     throw usageError(
       'this command only checks; it does not perform the upgrade',
@@ -36,12 +36,12 @@ export async function upgrade(context: CommandContext, options: UpgradeOptions):
       'to upgrade, use helm upgrade, or kubectl apply with the new release',
     );
   const { terminal } = context;
-  const target = targetOf(options.to);
+  const target = resolveTargetVersion(options.to);
   const cluster = await context.openCluster();
   const { kube } = cluster;
   const executions = await listObjects(kube, 'DRPlanExecution', undefined);
   const recorded = executions.findLast(({ status }) => status?.temporal !== undefined)?.status?.temporal;
-  const temporal = await openTemporalOf(context, cluster, {
+  const temporal = await openClusterTemporal(context, cluster, {
     recordedNamespace: recorded?.namespace,
     whose: 'this installation',
   });
@@ -49,35 +49,35 @@ export async function upgrade(context: CommandContext, options: UpgradeOptions):
     const id = clusterId(await readClusterUid(kube));
     const [pollers, deployments, definitions, runs, build] = await Promise.all([
       temporal.runs.pollers(id),
-      programsOfCluster(kube),
-      readDefinitionGaps(kube),
+      listDeployedComponents(kube),
+      readCrdGaps(kube),
       findLiveRuns(executions, temporal.runs),
-      target === packageVersion() ? ownBuild(context) : undefined,
+      target === packageVersion() ? readOwnBuildId(context) : undefined,
     ]);
-    const situation: Situation = {
+    const upgradeState: UpgradeState = {
       target: { version: target, ...(build !== undefined && { build }) },
       kept: options.keep ?? [],
-      programs: [...programsOfTemporal(pollers), ...(deployments ?? [])],
+      programs: [...componentsFromPollers(pollers), ...(deployments ?? [])],
       definitions,
       runs,
     };
-    const judgement = judge(situation);
+    const assessment = assessUpgrade(upgradeState);
     if (options.output !== undefined)
-      await printValue(terminal, { ...situation, ...judgement }, options.output);
+      await printValue(terminal, { ...upgradeState, ...assessment }, options.output);
     else
-      for (const line of upgradeLines(situation, judgement, {
+      for (const line of upgradeLines(upgradeState, assessment, {
         style: terminal.outStyle,
         now: context.now(),
       }))
         terminal.out(line);
-    return judgement.isSafe ? EXIT.ok : EXIT.invalid;
+    return assessment.isSafe ? EXIT.ok : EXIT.invalid;
   } finally {
     await temporal.close();
   }
 }
 
 /** Resolves the target release: this CLI's version, or an older one, whose breaking changes it knows. */
-function targetOf(to: string | undefined): string {
+function resolveTargetVersion(to: string | undefined): string {
   const own = packageVersion();
   if (to === undefined) return own;
   const [wanted, known] = [parseVersion(to), parseVersion(own)];
@@ -95,10 +95,10 @@ function targetOf(to: string | undefined): string {
  * Returns the worker build ID of this release, or undefined if the workflow bundle is missing, as in a CLI-only
  * package.
  */
-async function ownBuild({ options, environment }: CommandContext): Promise<string | undefined> {
+async function readOwnBuildId({ options, environment }: CommandContext): Promise<string | undefined> {
   const encrypted = Boolean(options.encryptionKeys ?? environment.env['DROVER_ENCRYPTION_KEYS']);
   try {
-    return buildName(packageVersion(), await readFile(bundlePath({ encrypted }), 'utf8'));
+    return defaultBuildName(packageVersion(), await readFile(bundlePath({ encrypted }), 'utf8'));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw error;

@@ -3,18 +3,18 @@ import { KINDS } from '../../../../api/kinds.js';
 import { usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { type CheckedObject, checkObjects } from '../manifests/check.js';
-import { surroundingsIn } from '../manifests/cluster-surroundings.js';
-import { pickObjects } from '../manifests/objects.js';
-import { sourcesInFiles } from '../manifests/override-sources.js';
+import { type CheckedObject, validateFileObjects } from '../manifests/check.js';
+import { loadExternalObjects } from '../manifests/cluster-surroundings.js';
+import { selectDroverObjects } from '../manifests/objects.js';
+import { findOverrideSourcesInFiles } from '../manifests/override-sources.js';
 import { type ManifestObject, parseManifests } from '../manifests/parse.js';
-import { byPlace, type Place } from '../manifests/place.js';
-import { readSources, readStdin } from '../manifests/sources.js';
-import { NO_SURROUNDINGS } from '../manifests/surroundings.js';
+import { compareByFileLocation, type FileLocation } from '../manifests/place.js';
+import { readManifestSources, readStdin } from '../manifests/sources.js';
+import { NO_EXTERNAL_OBJECTS } from '../manifests/surroundings.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import type { Style } from '../../core/render/style.js';
-import { cut, oneLine } from '../../core/render/text.js';
+import { truncateToWidth, oneLine } from '../../core/render/text.js';
 
 /** Options of `drover validate`. */
 export interface ValidateOptions {
@@ -31,7 +31,7 @@ const MAX_LINE = 600;
 const COUNTED_AT_ZERO: ReadonlySet<string> = new Set(['DRWorkflow', 'DRPlan', 'DRPlanExecution']);
 
 /** Validates files. Exits with code 1 if there are errors. */
-export async function validate(
+export async function runValidateCommand(
   context: CommandContext,
   paths: readonly string[],
   options: ValidateOptions,
@@ -44,21 +44,21 @@ export async function validate(
       'drover validate plans/   files, directories, or - for standard input',
     );
   }
-  const { texts, faults } = await readSources(named, () => readStdin(process.stdin));
+  const { texts, faults } = await readManifestSources(named, () => readStdin(process.stdin));
   const parsed = texts.map(parseManifests);
   const cluster = options.cluster === true ? await context.openCluster() : undefined;
   const namespace = context.options.namespace ?? cluster?.namespace ?? 'default';
   const manifests = parsed.flatMap((file) => file.objects);
-  const { objects, others, faults: strangers } = pickObjects(manifests, namespace);
-  const order = byPlace(texts.map(({ file }) => file));
-  const allFaults = [...faults, ...parsed.flatMap((file) => file.faults), ...strangers].sort(order);
-  const around =
+  const { objects, others, faults: unknownKindFaults } = selectDroverObjects(manifests, namespace);
+  const order = compareByFileLocation(texts.map(({ file }) => file));
+  const allFaults = [...faults, ...parsed.flatMap((file) => file.faults), ...unknownKindFaults].sort(order);
+  const external =
     cluster === undefined
-      ? NO_SURROUNDINGS
-      : await surroundingsIn(cluster.kube, objects, accountsIn(manifests, namespace));
-  const checked = checkObjects(objects, {
-    ...around,
-    overrides: sourcesInFiles(manifests, around.overrides),
+      ? NO_EXTERNAL_OBJECTS
+      : await loadExternalObjects(cluster.kube, objects, accountsIn(manifests, namespace));
+  const checked = validateFileObjects(objects, {
+    ...external,
+    overrides: findOverrideSourcesInFiles(manifests, external.overrides),
   }).map((object) => ({ ...object, problems: object.problems.sort(order) }));
 
   const problems = checked.flatMap((object) => object.problems);
@@ -66,19 +66,19 @@ export async function validate(
   const warnings = problems.length - problems.filter(({ severity }) => severity === 'error').length;
   if (options.output === undefined) {
     const found = [
-      ...allFaults.map(({ reason = 'Unreadable', message, ...at }): Found => ({
+      ...allFaults.map(({ reason = 'Unreadable', message, ...at }): Diagnostic => ({
         ...at,
         severity: 'error',
         text: `${reason}: ${message}`,
       })),
-      ...problems.map((problem): Found => ({
+      ...problems.map((problem): Diagnostic => ({
         ...problem,
-        text: `${problem.reason} ${cut(problem.path, 300)}: ${problem.message}`,
+        text: `${problem.reason} ${truncateToWidth(problem.path, 300)}: ${problem.message}`,
       })),
     ];
-    for (const one of found.sort(order)) terminal.out(lineOf(one, terminal.outStyle));
+    for (const one of found.sort(order)) terminal.out(formatDiagnostic(one, terminal.outStyle));
     if (others.size > 0) terminal.note(`ignored: ${describeOthers(others)}`);
-    terminal.note(summaryOf(checked, errors, warnings));
+    terminal.note(formatSummary(checked, errors, warnings));
   } else {
     await printValue(
       terminal,
@@ -103,26 +103,28 @@ const accountsIn = (manifests: readonly ManifestObject[], namespace: string): Se
   );
 
 /** An error or warning with its file location. */
-interface Found extends Place {
+interface Diagnostic extends FileLocation {
   severity: 'error' | 'warning';
   text: string;
 }
 
-function lineOf({ file, line, column, severity, text }: Found, style: Style): string {
+function formatDiagnostic({ file, line, column, severity, text }: Diagnostic, style: Style): string {
   const tone = severity === 'error' ? style.bad : style.warn;
-  return `${style.bold(`${oneLine(file)}:${line}:${column}:`)} ${tone(severity)} ${cut(oneLine(text), MAX_LINE)}`;
+  return `${style.bold(`${oneLine(file)}:${line}:${column}:`)} ${tone(severity)} ${truncateToWidth(oneLine(text), MAX_LINE)}`;
 }
 
 /** Formats the count of each ignored kind, largest first. */
 function describeOthers(others: ReadonlyMap<string, number>): string {
   const MAX_SHOWN = 5;
   const sorted = [...others].sort(([, a], [, b]) => b - a);
-  const shown = sorted.slice(0, MAX_SHOWN).map(([kind, count]) => `${count} ${cut(oneLine(kind), 60)}`);
+  const shown = sorted
+    .slice(0, MAX_SHOWN)
+    .map(([kind, count]) => `${count} ${truncateToWidth(oneLine(kind), 60)}`);
   if (sorted.length > MAX_SHOWN) shown.push(`${sorted.length - MAX_SHOWN} more kinds`);
   return shown.join(', ');
 }
 
-function summaryOf(checked: readonly CheckedObject[], errors: number, warnings: number): string {
+function formatSummary(checked: readonly CheckedObject[], errors: number, warnings: number): string {
   const count = (number: number, word: string): string => `${number} ${word}${number === 1 ? '' : 's'}`;
   const what = KINDS.map(({ kind, word, words }) => {
     const found = checked.filter((object) => object.kind === kind).length;

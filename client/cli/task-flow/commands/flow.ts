@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type Perform, yesOption } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { OutputFormat } from '../../core/output-format.js';
-import type { SteerFlags, Verb } from '../work/steer.js';
+import type { FlowVerbFlags, FlowVerb } from '../work/steer.js';
 
-const VERBS: Record<Verb, string> = {
+const VERBS: Record<FlowVerb, string> = {
   retry: 'retry the current task now',
   skip: 'mark the current task as done and continue',
   reset: 'discard the flow and move to a given status',
@@ -15,9 +15,9 @@ const VERBS: Record<Verb, string> = {
 };
 
 /** Registers `drover flow`. */
-export function addFlow(program: Command, perform: Perform): void {
+export function addFlowCommand(program: Command, perform: CommandRunner): void {
   const flow = program.command('flow').description('inspect and control the flows of operators');
-  const about = (name: string, description: string): Command =>
+  const addObjectCommand = (name: string, description: string): Command =>
     flow.command(name).description(description).argument('<kind/name>', 'the object');
   flow
     .command('get')
@@ -25,21 +25,24 @@ export function addFlow(program: Command, perform: Perform): void {
     .argument('[kind[/name]]', 'default: all kinds that have flows')
     .addOption(outputOption())
     .action((target: string | undefined, { output }: { output?: OutputFormat }, self: Command) =>
-      perform(self, async (context) => (await import('../work/look.js')).get(context, target, output)),
+      perform(self, async (context) => (await import('../work/look.js')).getFlows(context, target, output)),
     );
-  about('describe', "show a flow's progress, what it is waiting for and what to do next").action(
+  addObjectCommand('describe', "show a flow's progress, what it is waiting for and what to do next").action(
     (target: string, _flags, self: Command) =>
-      perform(self, async (context) => (await import('../work/look.js')).describe(context, target)),
+      perform(self, async (context) => (await import('../work/look.js')).describeFlowObject(context, target)),
   );
-  about('watch', 'watch an object until it is ready (0), fails (1) or needs manual action (5)').action(
-    (target: string, _flags, self: Command) =>
-      perform(self, async (context) => (await import('../work/look.js')).watch(context, target)),
+  addObjectCommand(
+    'watch',
+    'watch an object until it is ready (0), fails (1) or needs manual action (5)',
+  ).action((target: string, _flags, self: Command) =>
+    perform(self, async (context) => (await import('../work/look.js')).watchFlow(context, target)),
   );
-  for (const [verb, description] of Object.entries(VERBS) as [Verb, string][]) {
-    const command = about(verb, description).action((target: string, flags: SteerFlags, self: Command) =>
-      perform(self, async (context) =>
-        (await import('../work/steer.js')).steer(context, verb, target, flags),
-      ),
+  for (const [verb, description] of Object.entries(VERBS) as [FlowVerb, string][]) {
+    const command = addObjectCommand(verb, description).action(
+      (target: string, flags: FlowVerbFlags, self: Command) =>
+        perform(self, async (context) =>
+          (await import('../work/steer.js')).runFlowVerb(context, verb, target, flags),
+        ),
     );
     if (verb === 'reset') command.requiredOption('--to <status>', 'the status to move to');
     if (verb === 'abandon') command.addOption(yesOption());

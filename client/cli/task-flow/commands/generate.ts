@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
-import { addExamples, type Perform } from '../../core/commands/shared.js';
+import { addExamples, type CommandRunner } from '../../core/commands/shared.js';
 
 /** Registers `drover generate operator`. */
-export function addGenerate(program: Command, perform: Perform): void {
+export function addGenerateCommand(program: Command, perform: CommandRunner): void {
   const generate = program.command('generate').description('generate files from definitions');
   generate
     .command('operator')
@@ -15,7 +15,9 @@ export function addGenerate(program: Command, perform: Perform): void {
     )
     .requiredOption('--to <dir>', 'output directory')
     .action((module: string, { to }: { to: string }, self: Command) =>
-      perform(self, async (context) => (await import('../work/generate.js')).generate(context, module, to)),
+      perform(self, async (context) =>
+        (await import('../work/generate.js')).generateOperator(context, module, to),
+      ),
     );
   addExamples(generate, [
     ['generate operator dist/operator.js --to manifests', 'write crds.yaml, rbac.yaml and reference.md'],

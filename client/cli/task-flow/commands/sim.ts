@@ -1,9 +1,9 @@
 import { Argument, type Command } from 'commander';
-import { addExamples, type Perform } from '../../core/commands/shared.js';
-import type { SimFlags } from '../work/sim.js';
+import { addExamples, type CommandRunner } from '../../core/commands/shared.js';
+import type { OceanbaseSimFlags } from '../work/sim.js';
 
 /** Registers `drover sim oceanbase`. */
-export function addSim(program: Command, perform: Perform): void {
+export function addOceanbaseSimCommand(program: Command, perform: CommandRunner): void {
   const sim =
     program.commands.find((command) => command.name() === 'sim') ??
     program.command('sim').description('inspect a simulator and inject faults');
@@ -20,8 +20,10 @@ export function addSim(program: Command, perform: Perform): void {
     .option('--statement <statement>', 'only this statement, such as "add zone", or "writes"')
     .option('--times <count>', 'only this many calls', Number)
     .option('--ms <milliseconds>', 'delay added by the slow fault', Number)
-    .action((what: string, flags: SimFlags, self: Command) =>
-      perform(self, async (context) => (await import('../work/sim.js')).sim(context, what, flags)),
+    .action((what: string, flags: OceanbaseSimFlags, self: Command) =>
+      perform(self, async (context) =>
+        (await import('../work/sim.js')).runOceanbaseSimCommand(context, what, flags),
+      ),
     );
   addExamples(sim, [
     ['sim oceanbase dead --cluster default/east', 'make one database stop responding'],

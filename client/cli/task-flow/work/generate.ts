@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { errorMessage } from '../../../../api/core/errors.js';
 import type { Operator } from '../../../../api/task-flow/operator.js';
-import { operatorFiles } from '../../../../components/task-flow/kit/generate/files.js';
+import { generateOperatorFiles } from '../../../../components/task-flow/kit/generate/files.js';
 import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 
 /** Writes the CRDs, RBAC and reference that are generated from an operator's definitions. */
-export async function generate(
+export async function generateOperator(
   { options, terminal }: CommandContext,
   module: string,
   folder: string,
@@ -22,7 +22,9 @@ export async function generate(
       hints: ['add: export default defineOperator({ … })'],
     });
   await mkdir(folder, { recursive: true });
-  for (const [name, text] of Object.entries(operatorFiles(operator, options.namespace ?? 'drover-system'))) {
+  for (const [name, text] of Object.entries(
+    generateOperatorFiles(operator, options.namespace ?? 'drover-system'),
+  )) {
     await writeFile(join(folder, name), text);
     terminal.out(`wrote ${join(folder, name)}`);
   }

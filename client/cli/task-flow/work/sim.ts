@@ -1,29 +1,29 @@
-import { simulatorAt } from '../../../../local/oceanbase/client.js';
+import { createSimulatorClient } from '../../../../local/oceanbase/client.js';
 import { FAULT_MODES, faultSchema } from '../../../../local/oceanbase/faults.js';
 import type { FaultOptions } from '../../../../local/oceanbase/faults.js';
 import { dataPaths } from '../../../../local/paths.js';
-import { isAlive, readState } from '../../../../local/state.js';
+import { isRecordedProcessAlive, readState } from '../../../../local/state.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
-import { table } from '../../core/render/table.js';
+import { renderTextTable } from '../../core/render/table.js';
 
-export type SimFlags = Omit<FaultOptions, 'mode'>;
+export type OceanbaseSimFlags = Omit<FaultOptions, 'mode'>;
 
 /** Inspects the simulated database, or adds or clears faults. */
-export async function sim(
-  { dataDir, say, terminal }: CommandContext,
-  what: string,
-  flags: SimFlags,
+export async function runOceanbaseSimCommand(
+  { dataDir, formatCommand, terminal }: CommandContext,
+  action: string,
+  flags: OceanbaseSimFlags,
 ): Promise<number> {
   const state = await readState(dataPaths(dataDir).state);
-  if (!(await isAlive(state?.processes.oceanbase)))
+  if (!(await isRecordedProcessAlive(state?.processes.oceanbase)))
     throw new CliError(`the OceanBase simulator is not running in ${dataDir}`, {
-      hints: [say('up --with oceanbase')],
+      hints: [formatCommand('up --with oceanbase')],
     });
-  const simulator = simulatorAt(state?.ports.oceanbase ?? 0);
-  if (what === 'log') {
+  const simulator = createSimulatorClient(state?.ports.oceanbase ?? 0);
+  if (action === 'log') {
     const rows = (await simulator.log(flags.cluster)).map(
       ({ at, cluster, statement, refused = 'done', key = '' }) => [
         at.slice(11, 23),
@@ -33,23 +33,23 @@ export async function sim(
         key,
       ],
     );
-    terminal.out(table(['TIME', 'CLUSTER', 'STATEMENT', 'RESULT', 'KEY'], rows).join('\n'));
+    terminal.out(renderTextTable(['TIME', 'CLUSTER', 'STATEMENT', 'RESULT', 'KEY'], rows).join('\n'));
     return EXIT.ok;
   }
-  if (what === 'clear') {
+  if (action === 'clear') {
     await simulator.clear();
-  } else if (what !== 'state' && what !== 'faults') {
-    const { data: fault } = faultSchema.safeParse({ ...flags, mode: what });
+  } else if (action !== 'state' && action !== 'faults') {
+    const { data: fault } = faultSchema.safeParse({ ...flags, mode: action });
     if (fault === undefined)
       throw usageError(
-        `"${what}" is not a known fault, or --times or --ms is not a positive integer`,
+        `"${action}" is not a known fault, or --times or --ms is not a positive integer`,
         ...Object.entries(FAULT_MODES).map((mode) => mode.join(': ')),
       );
     await simulator.addFault(fault);
   }
   await printValue(
     terminal,
-    what === 'state'
+    action === 'state'
       ? await simulator.clusters(flags.cluster)
       : { faults: await simulator.faults(), page: `http://127.0.0.1:${state?.ports.oceanbase}/` },
     'yaml',

@@ -1,37 +1,37 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { markKey } from '../../../../api/task-flow/marks.js';
+import { flowAnnotationKey } from '../../../../api/task-flow/marks.js';
 import type { RescueObject } from '../../../../api/task-flow/rescue.js';
 import { CliError } from '../../core/cli-error.js';
-import { confirmIntent } from '../../core/confirm.js';
+import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
-import { findObject } from '../kinds.js';
+import { findFlowObject } from '../kinds.js';
 
-export type Verb = 'retry' | 'skip' | 'reset' | 'cancel' | 'abandon' | 'pause' | 'resume' | 'protect';
+export type FlowVerb = 'retry' | 'skip' | 'reset' | 'cancel' | 'abandon' | 'pause' | 'resume' | 'protect';
 
-export interface SteerFlags {
+export interface FlowVerbFlags {
   to?: string;
   yes?: boolean;
   off?: boolean;
 }
 
-const ANSWER_MS = 120_000;
+const RESULT_TIMEOUT_MS = 120_000;
 const POLL_MS = 200;
 
 /** Sets an annotation, or creates a rescue and waits for its result. */
-export async function steer(
+export async function runFlowVerb(
   context: CommandContext,
-  verb: Verb,
+  verb: FlowVerb,
   target: string,
-  flags: SteerFlags,
+  flags: FlowVerbFlags,
 ): Promise<number> {
   const { terminal } = context;
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const { key, kind, rescue } = await findObject(cluster, target);
+  const { key, kind, rescue } = await findFlowObject(cluster, target);
   if (verb === 'pause' || verb === 'resume' || verb === 'protect') {
-    const annotation = markKey(kind, verb === 'protect' ? 'ignore-deletion' : 'pause-reconciling');
+    const annotation = flowAnnotationKey(kind, verb === 'protect' ? 'ignore-deletion' : 'pause-reconciling');
     const isOn = verb !== 'resume' && flags.off !== true;
     await kube.patch(
       key,
@@ -46,7 +46,7 @@ export async function steer(
       hints: ['install all CRDs of its operator'],
     });
   if (verb === 'abandon')
-    await confirmIntent(
+    await confirmAction(
       terminal,
       {
         question: 'Delete it without cleaning up?',
@@ -70,7 +70,7 @@ export async function steer(
       targetStatus: flags.to,
     },
   });
-  for (const end = Date.now() + ANSWER_MS; Date.now() < end; await sleep(POLL_MS)) {
+  for (const end = Date.now() + RESULT_TIMEOUT_MS; Date.now() < end; await sleep(POLL_MS)) {
     const { status, message = '' } =
       (await kube.get<RescueObject>({ ...type, namespace, name }))?.status ?? {};
     if (status === 'Failed') throw new CliError(`${verb} of ${target} was rejected: ${oneLine(message)}`);

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
-import { addExamples, type Perform, yesOption } from '../../core/commands/shared.js';
+import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { AdoptOptions } from '../work/adopt.js';
 import { addServerOptions } from './shared.js';
 
 /** `drover tf adopt WORKSPACE`. */
-export function addTfAdopt(tf: Command, perform: Perform): void {
+export function addTfAdopt(tf: Command, perform: CommandRunner): void {
   const command = addServerOptions(
     tf
       .command('adopt')
@@ -17,7 +17,9 @@ export function addTfAdopt(tf: Command, perform: Perform): void {
       .option('--force', 'adopt the state even if a run or an engine still has it locked')
       .addOption(yesOption()),
   ).action((workspace: string, options: AdoptOptions, self: Command) =>
-    perform(self, async (context) => (await import('../work/adopt.js')).adopt(context, workspace, options)),
+    perform(self, async (context) =>
+      (await import('../work/adopt.js')).adoptWorkspaceState(context, workspace, options),
+    ),
   );
   addExamples(command, [
     ['tf adopt network', 'adopt the state of a recreated workspace that reports FormerState'],

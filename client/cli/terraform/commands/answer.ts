@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
-import { addExamples, type Perform, yesOption } from '../../core/commands/shared.js';
-import type { AnswerOptions } from '../work/answer.js';
+import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
+import type { ReviewOptions } from '../work/answer.js';
 
-const ANSWERS = {
+const REVIEW_HELP = {
   approve: {
     summary: 'approve the pending plan of a run',
     effect: 'The approval applies only to the plan that is shown, identified by its digest.',
@@ -14,9 +14,9 @@ const ANSWERS = {
 } as const;
 
 /** `drover tf approve|reject RUN`. The reviewer is the kubeconfig's user, as authenticated by the API server. */
-export function addTfAnswer(tf: Command, perform: Perform): void {
+export function addTfReview(tf: Command, perform: CommandRunner): void {
   for (const answer of ['approve', 'reject'] as const) {
-    const { summary, effect } = ANSWERS[answer];
+    const { summary, effect } = REVIEW_HELP[answer];
     const command = tf
       .command(answer)
       .summary(summary)
@@ -34,9 +34,9 @@ export function addTfAnswer(tf: Command, perform: Perform): void {
     }
     command
       .addOption(yesOption())
-      .action((run: string, options: AnswerOptions, self: Command) =>
+      .action((run: string, options: ReviewOptions, self: Command) =>
         perform(self, async (context) =>
-          (await import('../work/answer.js')).give(context, answer, run, options),
+          (await import('../work/answer.js')).reviewTfPlan(context, answer, run, options),
         ),
       );
     addExamples(command, [

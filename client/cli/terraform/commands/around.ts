@@ -1,10 +1,10 @@
 import { type Command, Option } from 'commander';
-import { addExamples, outputOption, type Perform, yesOption } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import type { TriggersOptions } from '../work/triggers.js';
 
 /** `drover tf triggers RUN` and `drover tf deliveries RUN`. */
-export function addTfAround(tf: Command, perform: Perform): void {
+export function addTfTriggersAndDeliveries(tf: Command, perform: CommandRunner): void {
   const triggers = tf
     .command('triggers')
     .summary('list, disable or enable the triggers of a run')
@@ -17,7 +17,9 @@ export function addTfAround(tf: Command, perform: Perform): void {
     .addOption(yesOption())
     .addOption(outputOption())
     .action((run: string, options: TriggersOptions, self: Command) =>
-      perform(self, async (context) => (await import('../work/triggers.js')).triggers(context, run, options)),
+      perform(self, async (context) =>
+        (await import('../work/triggers.js')).manageRunTriggers(context, run, options),
+      ),
     );
   addExamples(triggers, [
     ['tf triggers network-x7k2p', 'list the triggers of a run'],
@@ -31,7 +33,7 @@ export function addTfAround(tf: Command, perform: Perform): void {
     .addOption(outputOption())
     .action((run: string, options: { output?: OutputFormat }, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/triggers.js')).deliveries(context, run, options.output),
+        (await import('../work/triggers.js')).listRunDeliveries(context, run, options.output),
       ),
     );
   addExamples(deliveries, [['tf deliveries network-x7k2p', 'check whether the webhook was called']]);

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { OutputFormat } from '../../core/output-format.js';
 
 /** `drover tf describe NAME`. */
-export function addTfDescribe(tf: Command, perform: Perform): void {
+export function addTfDescribe(tf: Command, perform: CommandRunner): void {
   const command = tf
     .command('describe')
     .summary('show details of a workspace or a run')
@@ -14,7 +14,7 @@ export function addTfDescribe(tf: Command, perform: Perform): void {
     .addOption(outputOption())
     .action((name: string, options: { output?: OutputFormat }, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/describe.js')).describe(context, name, options.output),
+        (await import('../work/describe.js')).describeTfObjects(context, name, options.output),
       ),
     );
   addExamples(command, [

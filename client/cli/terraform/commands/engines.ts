@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { OutputFormat } from '../../core/output-format.js';
 
 /** `drover engines`. */
-export function addEngines(program: Command, perform: Perform): void {
+export function addEngines(program: Command, perform: CommandRunner): void {
   const command = program
     .command('engines')
     .summary('list or build the engines that execute Terraform runs')

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { EnvOptions } from '../work/env.js';
 import { addServerOptions } from './shared.js';
 
 /** `drover tf env WORKSPACE`. */
-export function addTfEnv(tf: Command, perform: Perform): void {
+export function addTfEnv(tf: Command, perform: CommandRunner): void {
   const command = tf
     .command('env')
     .summary('configure a local engine to use the state of a workspace')
@@ -15,7 +15,9 @@ export function addTfEnv(tf: Command, perform: Perform): void {
     .option('--block', 'print only the backend block, for a file in the configuration directory')
     .addOption(outputOption());
   addServerOptions(command).action((workspace: string, options: EnvOptions, self: Command) =>
-    perform(self, async (context) => (await import('../work/env.js')).env(context, workspace, options)),
+    perform(self, async (context) =>
+      (await import('../work/env.js')).printTfEnv(context, workspace, options),
+    ),
   );
   addExamples(command, [
     [

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { GetOptions } from '../work/get.js';
 
 /** `drover tf get [KIND]`. */
-export function addTfGet(tf: Command, perform: Perform): void {
+export function addTfGet(tf: Command, perform: CommandRunner): void {
   const command = tf
     .command('get')
     .summary('list workspaces, runs, tasks, triggers or targets')
@@ -13,7 +13,9 @@ export function addTfGet(tf: Command, perform: Perform): void {
     .option('-A, --all-namespaces', 'list objects across all namespaces')
     .addOption(outputOption())
     .action((kind: string | undefined, options: GetOptions, self: Command) =>
-      perform(self, async (context) => (await import('../work/get.js')).get(context, kind, options)),
+      perform(self, async (context) =>
+        (await import('../work/get.js')).listTfObjects(context, kind, options),
+      ),
     );
   addExamples(command, [
     ['tf get', 'list the workspaces and runs in the current namespace'],

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { ImportOptions } from '../work/import.js';
 
 /** `drover tf import FILE…`. */
-export function addTfImport(tf: Command, perform: Perform): void {
+export function addTfImport(tf: Command, perform: CommandRunner): void {
   const command = tf
     .command('import')
     .summary('import workspaces, tasks, triggers, targets and states from an IaC platform')
@@ -24,7 +24,7 @@ export function addTfImport(tf: Command, perform: Perform): void {
     .addOption(outputOption())
     .action((files: string[], options: ImportOptions, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/import.js')).importAnswers(context, files, options),
+        (await import('../work/import.js')).importTfResponses(context, files, options),
       ),
     );
   addExamples(command, [

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { addExamples, type Perform, yesOption } from '../../core/commands/shared.js';
+import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { LockOptions } from '../work/lock.js';
 
 /** `drover tf lock|unlock|resolve WORKSPACE`. */
-export function addTfLock(tf: Command, perform: Perform): void {
+export function addTfLock(tf: Command, perform: CommandRunner): void {
   const lock = tf
     .command('lock')
     .summary('lock a workspace to block all runs, including plans')
@@ -15,7 +15,7 @@ export function addTfLock(tf: Command, perform: Perform): void {
     .addOption(yesOption())
     .action((workspace: string, options: LockOptions, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/lock.js')).setLock(context, true, workspace, options),
+        (await import('../work/lock.js')).setWorkspaceLock(context, true, workspace, options),
       ),
     );
   addExamples(lock, [
@@ -31,7 +31,7 @@ export function addTfLock(tf: Command, perform: Perform): void {
     .addOption(yesOption())
     .action((workspace: string, options: LockOptions, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/lock.js')).setLock(context, false, workspace, options),
+        (await import('../work/lock.js')).setWorkspaceLock(context, false, workspace, options),
       ),
     );
   addExamples(unlock, [['tf unlock network', 'let waiting runs continue']]);
@@ -46,7 +46,7 @@ export function addTfLock(tf: Command, perform: Perform): void {
     .addOption(yesOption())
     .action((workspace: string, options: LockOptions, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/lock.js')).resolve(context, workspace, options),
+        (await import('../work/lock.js')).resolveWorkspace(context, workspace, options),
       ),
     );
   addExamples(resolve, [

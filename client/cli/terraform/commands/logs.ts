@@ -1,10 +1,10 @@
 import { type Command, Option } from 'commander';
-import { addExamples, type Perform } from '../../core/commands/shared.js';
+import { addExamples, type CommandRunner } from '../../core/commands/shared.js';
 import type { LogsOptions } from '../work/logs.js';
 import { addServerOptions } from './shared.js';
 
 /** `drover tf logs RUN`. */
-export function addTfLogs(tf: Command, perform: Perform): void {
+export function addTfLogs(tf: Command, perform: CommandRunner): void {
   const command = tf
     .command('logs')
     .summary('print the engine logs of a run')
@@ -16,7 +16,7 @@ export function addTfLogs(tf: Command, perform: Perform): void {
     .addOption(new Option('--operation <name>', 'print only this operation: plan-1, plan-2, plan-3 or apply'))
     .option('--raw', 'print the unformatted engine output, which is mostly JSON');
   addServerOptions(command).action((run: string, options: LogsOptions, self: Command) =>
-    perform(self, async (context) => (await import('../work/logs.js')).logs(context, run, options)),
+    perform(self, async (context) => (await import('../work/logs.js')).printTfLogs(context, run, options)),
   );
   addExamples(command, [
     ['tf logs network-x7k2p --follow', 'stream the logs until the run finishes'],

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { addExamples, type Perform, yesOption } from '../../core/commands/shared.js';
+import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { OverrideOptions } from '../work/override.js';
 
 /** `drover tf override RUN TASK`. */
-export function addTfOverride(tf: Command, perform: Perform): void {
+export function addTfOverride(tf: Command, perform: CommandRunner): void {
   const command = tf
     .command('override')
     .summary('override a failed task so that a run can continue')
@@ -16,7 +16,7 @@ export function addTfOverride(tf: Command, perform: Perform): void {
     .addOption(yesOption())
     .action((run: string, task: string, options: OverrideOptions, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/override.js')).override(context, run, task, options),
+        (await import('../work/override.js')).overrideRunTask(context, run, task, options),
       ),
     );
   addExamples(command, [

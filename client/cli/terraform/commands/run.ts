@@ -1,8 +1,14 @@
 import { type Command, Option } from 'commander';
-import { addExamples, collect, outputOption, type Perform, yesOption } from '../../core/commands/shared.js';
+import {
+  addExamples,
+  collectRepeatedOption,
+  outputOption,
+  type CommandRunner,
+  yesOption,
+} from '../../core/commands/shared.js';
 import type { RunOptions } from '../work/run.js';
 
-const KINDS_OF_RUN = {
+const RUN_HELP = {
   run: {
     summary: 'plan a workspace and apply the plan after approval',
     description:
@@ -16,11 +22,11 @@ const KINDS_OF_RUN = {
 } as const;
 
 /** `drover tf run|plan WORKSPACE`. */
-export function addTfRun(tf: Command, perform: Perform): void {
-  for (const word of ['run', 'plan'] as const) {
-    const { summary, description } = KINDS_OF_RUN[word];
+export function addTfRun(tf: Command, perform: CommandRunner): void {
+  for (const verb of ['run', 'plan'] as const) {
+    const { summary, description } = RUN_HELP[verb];
     const command = tf
-      .command(word)
+      .command(verb)
       .summary(summary)
       .description(description)
       .argument('<workspace>', 'name of the workspace')
@@ -28,14 +34,18 @@ export function addTfRun(tf: Command, perform: Perform): void {
       .option(
         '--target <address>',
         'limit the run to this resource and its dependencies; may be repeated',
-        collect,
+        collectRepeatedOption,
       )
-      .option('--replace <address>', 'force replacement of this resource; may be repeated', collect)
-      .option('--var <key=value>', 'set a variable for this run; may be repeated', collect)
-      .option('--destroy', word === 'run' ? 'destroy all resources' : 'plan to destroy all resources')
+      .option(
+        '--replace <address>',
+        'force replacement of this resource; may be repeated',
+        collectRepeatedOption,
+      )
+      .option('--var <key=value>', 'set a variable for this run; may be repeated', collectRepeatedOption)
+      .option('--destroy', verb === 'run' ? 'destroy all resources' : 'plan to destroy all resources')
       .option('--description <text>', 'description of the run')
       .option('--no-watch', 'create the run and exit without watching it');
-    if (word === 'run') {
+    if (verb === 'run') {
       command
         .option('--reconcile', 'determine the effects of an apply with an unknown outcome')
         .option('--no-auto-apply', 'wait for approval even if the workspace has autoApply enabled');
@@ -53,12 +63,12 @@ export function addTfRun(tf: Command, perform: Perform): void {
       .addOption(outputOption())
       .action((workspace: string, options: RunOptions, self: Command) =>
         perform(self, async (context) =>
-          (await import('../work/run.js')).run(context, word, workspace, options),
+          (await import('../work/run.js')).startTfRun(context, verb, workspace, options),
         ),
       );
     addExamples(
       command,
-      word === 'run'
+      verb === 'run'
         ? [
             ['tf run network', 'plan, then exit with 5 while the run waits for approval'],
             ['tf run network --destroy', 'destroy all resources after approval'],

@@ -1,16 +1,16 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import { addExamples, outputOption, type Perform, yesOption } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { StateOptions } from '../work/state.js';
 import { addServerOptions } from './shared.js';
 
-const versionNumber = (text: string): number => {
+const parseVersionNumber = (text: string): number => {
   const value = Number(text);
   if (!Number.isInteger(value) || value < 1) throw new InvalidArgumentError('Must be a version number.');
   return value;
 };
 
 /** `drover tf state pull|push|versions|diff|rollback|unlock WORKSPACE`. */
-export function addTfState(tf: Command, perform: Perform): void {
+export function addTfState(tf: Command, perform: CommandRunner): void {
   const state = tf
     .command('state')
     .summary('inspect, push or roll back the state of a workspace')
@@ -21,9 +21,9 @@ export function addTfState(tf: Command, perform: Perform): void {
     verb: 'pull' | 'push' | 'versions' | 'diff' | 'rollback' | 'unlock',
     summary: string,
     description: string,
-    more: (command: Command) => Command = (command) => command,
+    configure: (command: Command) => Command = (command) => command,
   ): Command =>
-    more(
+    configure(
       addServerOptions(
         state
           .command(verb)
@@ -33,7 +33,7 @@ export function addTfState(tf: Command, perform: Perform): void {
       ),
     ).action((workspace: string, options: StateOptions, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/state.js')).state(context, verb, workspace, options),
+        (await import('../work/state.js')).runStateCommand(context, verb, workspace, options),
       ),
     );
   addExamples(
@@ -43,7 +43,7 @@ export function addTfState(tf: Command, perform: Perform): void {
       'Download a state exactly as it is stored.',
       (command) =>
         command
-          .option('--at <version>', 'version number to download instead of the latest', versionNumber)
+          .option('--at <version>', 'version number to download instead of the latest', parseVersionNumber)
           .option(
             '--file <file>',
             'write to this file, readable only by its owner (default: standard output)',
@@ -81,8 +81,8 @@ export function addTfState(tf: Command, perform: Perform): void {
       'Show which resources, outputs and attributes differ between two state versions. Values are not shown because they may be secrets.',
       (command) =>
         command
-          .option('--from <n>', 'older version (default: the previous one)', versionNumber)
-          .option('--to <n>', 'newer version (default: the latest)', versionNumber)
+          .option('--from <n>', 'older version (default: the previous one)', parseVersionNumber)
+          .option('--to <n>', 'newer version (default: the latest)', parseVersionNumber)
           .addOption(outputOption()),
     ),
     [['tf state diff network --from 4 --to 7', 'show the changes from version 4 to version 7']],
@@ -94,7 +94,7 @@ export function addTfState(tf: Command, perform: Perform): void {
       'Store a copy of an earlier state as the latest version while holding the workspace lock. Only the state is rolled back; the real resources do not change.',
       (command) =>
         command
-          .requiredOption('--to <n>', 'version number to roll back to', versionNumber)
+          .requiredOption('--to <n>', 'version number to roll back to', parseVersionNumber)
           .addOption(yesOption()),
     ),
     [['tf state rollback network --to 4', 'show the changes, ask for confirmation and roll back']],

@@ -1,22 +1,24 @@
 import type { Command } from 'commander';
-import { addExamples, type Perform, yesOption } from '../../core/commands/shared.js';
+import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { StopOptions } from '../work/stop.js';
 
 /** `drover tf cancel|kill|release RUN`. */
-export function addTfStop(tf: Command, perform: Perform): void {
+export function addTfStop(tf: Command, perform: CommandRunner): void {
   const add = (
     verb: 'cancel' | 'kill' | 'release',
     summary: string,
     description: string,
-    more: (command: Command) => void,
+    configure: (command: Command) => void,
   ): Command => {
     const command = tf.command(verb).summary(summary).description(description);
     command.argument('<run>', 'name of the run');
-    more(command);
+    configure(command);
     return command
       .addOption(yesOption())
       .action((run: string, options: StopOptions, self: Command) =>
-        perform(self, async (context) => (await import('../work/stop.js')).stop(context, verb, run, options)),
+        perform(self, async (context) =>
+          (await import('../work/stop.js')).stopTfRun(context, verb, run, options),
+        ),
       );
   };
   addExamples(

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { OutputFormat } from '../../core/output-format.js';
 
 /** `drover tf test RUNTASK`. */
-export function addTfTest(tf: Command, perform: Perform): void {
+export function addTfTest(tf: Command, perform: CommandRunner): void {
   const command = tf
     .command('test')
     .summary('check that the endpoint of a run task responds')
@@ -13,7 +13,9 @@ export function addTfTest(tf: Command, perform: Perform): void {
     .argument('<task>', 'name of the RunTask')
     .addOption(outputOption())
     .action((task: string, options: { output?: OutputFormat }, self: Command) =>
-      perform(self, async (context) => (await import('../work/test.js')).test(context, task, options.output)),
+      perform(self, async (context) =>
+        (await import('../work/test.js')).testRunTask(context, task, options.output),
+      ),
     );
   addExamples(command, [['tf test cost-check', 'check that the service responds and accepts the signature']]);
 }

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { WatchRunOptions } from '../work/watch.js';
 
 /** `drover tf watch RUN`. */
-export function addTfWatch(tf: Command, perform: Perform): void {
+export function addTfWatch(tf: Command, perform: CommandRunner): void {
   const command = tf
     .command('watch')
     .summary('watch a run until it finishes or needs user action')
@@ -14,7 +14,9 @@ export function addTfWatch(tf: Command, perform: Perform): void {
     .option('--until-end', 'keep watching while the run waits for user action')
     .addOption(outputOption())
     .action((run: string, options: WatchRunOptions, self: Command) =>
-      perform(self, async (context) => (await import('../work/watch.js')).watch(context, run, options)),
+      perform(self, async (context) =>
+        (await import('../work/watch.js')).runTfWatchCommand(context, run, options),
+      ),
     );
   addExamples(command, [
     ['tf watch network-x7k2p --until-end', 'watch until the run finishes, even while it waits for approval'],

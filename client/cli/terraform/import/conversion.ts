@@ -1,5 +1,5 @@
 /** Types shared by all parts of an import. */
-import type { Answer, Model } from './answers.js';
+import type { ResponseObject, ImportModel } from './answers.js';
 
 /** Something that the user must do or should know. */
 export interface ImportFinding {
@@ -21,8 +21,8 @@ export interface ConvertOptions {
 }
 
 /** The context shared by all steps of the conversion. */
-export interface Conversion extends ConvertOptions {
-  of: (model: Model) => Answer[];
+export interface ImportContext extends ConvertOptions {
+  of: (model: ImportModel) => ResponseObject[];
   /** Returns the Kubernetes name of the object that has this id on the source platform. */
   named: (model: 'workspace' | 'runTask' | 'notification', id: string | undefined) => string | undefined;
   find: (finding: ImportFinding) => void;

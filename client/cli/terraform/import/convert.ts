@@ -1,9 +1,17 @@
 /** Converts the source platform's API responses to Drover objects and reports what could not be imported. */
 import { TERRAFORM_GROUP } from '../../../../api/terraform/kind-names.js';
-import type { Answer, Model } from './answers.js';
-import type { Conversion, ConvertOptions, ImportFinding } from './conversion.js';
-import { flagOf, known, nameFrom, numberOf, textOf, wordsOf, type Fields } from './fields.js';
-import { workspaceSpec } from './workspace.js';
+import type { ResponseObject, ImportModel } from './answers.js';
+import type { ImportContext, ConvertOptions, ImportFinding } from './conversion.js';
+import {
+  readBooleanField,
+  omitUndefinedFields,
+  toKubernetesName,
+  readNumberField,
+  readTextField,
+  readListField,
+  type ResponseFields,
+} from './fields.js';
+import { buildImportedWorkspaceSpec } from './workspace.js';
 
 /** A manifest to apply. */
 export interface ConvertedObject {
@@ -20,33 +28,40 @@ export interface ConvertedState {
   bytes: Buffer;
 }
 
-export interface Converted {
+export interface ImportResult {
   objects: ConvertedObject[];
   states: ConvertedState[];
   findings: ImportFinding[];
 }
 
-export function convertAnswers(answers: readonly Answer[], options: ConvertOptions): Converted {
+export function convertResponses(
+  responses: readonly ResponseObject[],
+  options: ConvertOptions,
+): ImportResult {
   const findings: ImportFinding[] = [];
-  const of = (model: Model): Answer[] => answers.filter((answer) => answer.model === model);
+  const of = (model: ImportModel): ResponseObject[] =>
+    responses.filter((response) => response.model === model);
   const names = new Map(
-    (['workspace', 'runTask', 'notification'] as const).map((model) => [model, namesOf(of(model), model)]),
+    (['workspace', 'runTask', 'notification'] as const).map((model) => [
+      model,
+      mapIdsToNames(of(model), model),
+    ]),
   );
-  const conversion: Conversion = {
+  const conversion: ImportContext = {
     ...options,
     of,
     named: (model, id) => (id === undefined ? undefined : names.get(model)?.get(id)),
     find: (finding) => void findings.push(finding),
   };
   const objects = [
-    ...of('workspace').map((answer) => workspaceOf(conversion, answer)),
-    ...of('runTask').map((answer) => runTaskOf(conversion, answer)),
-    ...of('notification').map((answer) => targetOf(conversion, answer)),
-    ...of('trigger').flatMap((answer) => triggerOf(conversion, answer)),
+    ...of('workspace').map((response) => convertWorkspace(conversion, response)),
+    ...of('runTask').map((response) => convertRunTask(conversion, response)),
+    ...of('notification').map((response) => convertTarget(conversion, response)),
+    ...of('trigger').flatMap((response) => convertTrigger(conversion, response)),
   ];
-  const states = statesOf(conversion);
-  refuseTwins(conversion, objects);
-  findings.push(...leftOut(answers));
+  const states = convertStates(conversion);
+  reportDuplicateNames(conversion, objects);
+  findings.push(...reportSkippedObjects(responses));
   return { objects, states, findings };
 }
 
@@ -56,20 +71,23 @@ const ID_FIELDS = {
   notification: ['notification_id', 'id'],
 } as const;
 
-function namesOf(answers: readonly Answer[], model: keyof typeof ID_FIELDS): Map<string, string> {
+function mapIdsToNames(
+  responses: readonly ResponseObject[],
+  model: keyof typeof ID_FIELDS,
+): Map<string, string> {
   const names = new Map<string, string>();
-  for (const { fields } of answers) {
-    const name = nameFrom(textOf(fields, 'name') ?? '');
+  for (const { fields } of responses) {
+    const name = toKubernetesName(readTextField(fields, 'name') ?? '');
     // An object has both a numeric and a string id, and references may use either.
     for (const field of ID_FIELDS[model]) {
-      const id = textOf(fields, field);
+      const id = readTextField(fields, field);
       if (id !== undefined) names.set(id, name);
     }
   }
   return names;
 }
 
-const objectOf = (
+const buildManifest = (
   { namespace }: ConvertOptions,
   kind: ConvertedObject['kind'],
   name: string,
@@ -78,62 +96,63 @@ const objectOf = (
   apiVersion: `${TERRAFORM_GROUP}/v1alpha1`,
   kind,
   metadata: { name, namespace },
-  spec: known(spec),
+  spec: omitUndefinedFields(spec),
 });
 
-function workspaceOf(conversion: Conversion, { fields }: Answer): ConvertedObject {
-  const said = textOf(fields, 'name') ?? '';
-  const name = nameFrom(said);
-  if (name !== said)
+function convertWorkspace(conversion: ImportContext, { fields }: ResponseObject): ConvertedObject {
+  const originalName = readTextField(fields, 'name') ?? '';
+  const name = toKubernetesName(originalName);
+  if (name !== originalName)
     conversion.find({
       effect: 'note',
       about: `workspace ${name}`,
-      message: `renamed from ${JSON.stringify(said)}`,
+      message: `renamed from ${JSON.stringify(originalName)}`,
     });
-  return objectOf(conversion, 'Workspace', name, workspaceSpec(conversion, name, fields));
+  return buildManifest(conversion, 'Workspace', name, buildImportedWorkspaceSpec(conversion, name, fields));
 }
 
-function runTaskOf(conversion: Conversion, { fields }: Answer): ConvertedObject {
-  const name = nameFrom(textOf(fields, 'name') ?? '');
-  const isSigned = flagOf(fields, 'has_hmac_key') ?? textOf(fields, 'hmac_key') !== undefined;
-  if (isSigned) needsSecret(conversion, `run task ${name}`, `${name}-hmac`, 'key');
-  return objectOf(conversion, 'RunTask', name, {
-    description: textOf(fields, 'description'),
-    endpointUrl: textOf(fields, 'endpoint_url'),
-    enabled: flagOf(fields, 'enabled'),
+function convertRunTask(conversion: ImportContext, { fields }: ResponseObject): ConvertedObject {
+  const name = toKubernetesName(readTextField(fields, 'name') ?? '');
+  const isSigned =
+    readBooleanField(fields, 'has_hmac_key') ?? readTextField(fields, 'hmac_key') !== undefined;
+  if (isSigned) reportMissingSecret(conversion, `run task ${name}`, `${name}-hmac`, 'key');
+  return buildManifest(conversion, 'RunTask', name, {
+    description: readTextField(fields, 'description'),
+    endpointUrl: readTextField(fields, 'endpoint_url'),
+    enabled: readBooleanField(fields, 'enabled'),
     hmacKeySecretRef: isSigned ? { name: `${name}-hmac`, key: 'key' } : undefined,
     serviceAccountName: isSigned ? conversion.serviceAccount : undefined,
-    timeoutSeconds: within(numberOf(fields, 'timeout_seconds'), 60, 600),
-    maxRunSeconds: within(numberOf(fields, 'max_run_seconds'), 60, 3600),
-    isGlobal: flagOf(fields, 'is_global'),
-    globalStages: filled(wordsOf(fields, 'global_stages')),
-    globalEnforcementLevel: textOf(fields, 'global_enforcement_level'),
+    timeoutSeconds: clamp(readNumberField(fields, 'timeout_seconds'), 60, 600),
+    maxRunSeconds: clamp(readNumberField(fields, 'max_run_seconds'), 60, 3600),
+    isGlobal: readBooleanField(fields, 'is_global'),
+    globalStages: nonEmpty(readListField(fields, 'global_stages')),
+    globalEnforcementLevel: readTextField(fields, 'global_enforcement_level'),
   });
 }
 
-function targetOf(conversion: Conversion, { fields }: Answer): ConvertedObject {
-  const name = nameFrom(textOf(fields, 'name') ?? '');
-  const isSigned = flagOf(fields, 'has_secret') ?? textOf(fields, 'secret') !== undefined;
-  if (isSigned) needsSecret(conversion, `target ${name}`, `${name}-secret`, 'secret');
-  const type = textOf(fields, 'notification_type');
-  return objectOf(conversion, 'NotificationTarget', name, {
+function convertTarget(conversion: ImportContext, { fields }: ResponseObject): ConvertedObject {
+  const name = toKubernetesName(readTextField(fields, 'name') ?? '');
+  const isSigned = readBooleanField(fields, 'has_secret') ?? readTextField(fields, 'secret') !== undefined;
+  if (isSigned) reportMissingSecret(conversion, `target ${name}`, `${name}-secret`, 'secret');
+  const type = readTextField(fields, 'notification_type');
+  return buildManifest(conversion, 'NotificationTarget', name, {
     notificationType: type,
-    endpointUrl: textOf(fields, 'endpoint_url'),
+    endpointUrl: readTextField(fields, 'endpoint_url'),
     secretRef: isSigned ? { name: `${name}-secret`, key: 'secret' } : undefined,
     serviceAccountName: isSigned ? conversion.serviceAccount : undefined,
     customHeaders: type === 'webhook' ? headersOf(fields) : undefined,
-    enabled: flagOf(fields, 'enabled'),
-    isGlobal: flagOf(fields, 'is_global'),
-    globalEvents: filled(wordsOf(fields, 'global_events')),
-    retryCount: within(numberOf(fields, 'retry_count'), 0, 10),
-    retryIntervalSeconds: within(numberOf(fields, 'retry_interval_seconds'), 1, 3600),
-    timeoutSeconds: within(numberOf(fields, 'timeout_seconds'), 5, 120),
+    enabled: readBooleanField(fields, 'enabled'),
+    isGlobal: readBooleanField(fields, 'is_global'),
+    globalEvents: nonEmpty(readListField(fields, 'global_events')),
+    retryCount: clamp(readNumberField(fields, 'retry_count'), 0, 10),
+    retryIntervalSeconds: clamp(readNumberField(fields, 'retry_interval_seconds'), 1, 3600),
+    timeoutSeconds: clamp(readNumberField(fields, 'timeout_seconds'), 5, 120),
   });
 }
 
-function triggerOf(conversion: Conversion, { fields, file }: Answer): ConvertedObject[] {
-  const source = conversion.named('workspace', textOf(fields, 'source_workspace_id'));
-  const target = conversion.named('workspace', textOf(fields, 'target_workspace_id'));
+function convertTrigger(conversion: ImportContext, { fields, file }: ResponseObject): ConvertedObject[] {
+  const source = conversion.named('workspace', readTextField(fields, 'source_workspace_id'));
+  const target = conversion.named('workspace', readTextField(fields, 'target_workspace_id'));
   if (source === undefined || target === undefined) {
     conversion.find({
       effect: 'left',
@@ -143,17 +162,17 @@ function triggerOf(conversion: Conversion, { fields, file }: Answer): ConvertedO
     return [];
   }
   return [
-    objectOf(conversion, 'RunTrigger', `${source}-to-${target}`.slice(0, 250), {
+    buildManifest(conversion, 'RunTrigger', `${source}-to-${target}`.slice(0, 250), {
       source: { name: source },
       target: { name: target },
-      enabled: flagOf(fields, 'enabled'),
+      enabled: readBooleanField(fields, 'enabled'),
     }),
   ];
 }
 
-function statesOf(conversion: Conversion): ConvertedState[] {
+function convertStates(conversion: ImportContext): ConvertedState[] {
   return conversion.of('state').flatMap(({ fields, stateBytes, file }): ConvertedState[] => {
-    const workspace = conversion.named('workspace', textOf(fields, 'workspace_id'));
+    const workspace = conversion.named('workspace', readTextField(fields, 'workspace_id'));
     if (stateBytes === undefined || workspace === undefined) {
       conversion.find({
         effect: 'left',
@@ -168,7 +187,7 @@ function statesOf(conversion: Conversion): ConvertedState[] {
     return [
       {
         workspace,
-        version: numberOf(fields, 'version') ?? numberOf(fields, 'serial') ?? 0,
+        version: readNumberField(fields, 'version') ?? readNumberField(fields, 'serial') ?? 0,
         bytes: stateBytes,
       },
     ];
@@ -176,7 +195,7 @@ function statesOf(conversion: Conversion): ConvertedState[] {
 }
 
 /** Two manifests with the same kind and name would become a single object. */
-function refuseTwins({ find }: Conversion, objects: readonly ConvertedObject[]): void {
+function reportDuplicateNames({ find }: ImportContext, objects: readonly ConvertedObject[]): void {
   const seen = new Set<string>();
   for (const { kind, metadata } of objects) {
     const key = `${kind} ${metadata.name}`;
@@ -191,9 +210,9 @@ function refuseTwins({ find }: Conversion, objects: readonly ConvertedObject[]):
 }
 
 /** Reports objects of models that are not imported, such as run history, users and teams. */
-function leftOut(answers: readonly Answer[]): ImportFinding[] {
+function reportSkippedObjects(responses: readonly ResponseObject[]): ImportFinding[] {
   const counts = new Map<string, number>();
-  for (const { file, model } of answers)
+  for (const { file, model } of responses)
     if (model === undefined) counts.set(file, (counts.get(file) ?? 0) + 1);
   return [...counts].map(([file, count]) => ({
     effect: 'left',
@@ -202,7 +221,12 @@ function leftOut(answers: readonly Answer[]): ImportFinding[] {
   }));
 }
 
-function needsSecret({ find, namespace }: Conversion, about: string, name: string, key: string): void {
+function reportMissingSecret(
+  { find, namespace }: ImportContext,
+  about: string,
+  name: string,
+  key: string,
+): void {
   find({
     effect: 'missing',
     about,
@@ -210,7 +234,7 @@ function needsSecret({ find, namespace }: Conversion, about: string, name: strin
   });
 }
 
-function headersOf(fields: Fields): Record<string, string> | undefined {
+function headersOf(fields: ResponseFields): Record<string, string> | undefined {
   const { custom_headers: headers } = fields;
   if (typeof headers !== 'object' || headers === null) return undefined;
   const texts = Object.entries(headers).filter(
@@ -219,7 +243,7 @@ function headersOf(fields: Fields): Record<string, string> | undefined {
   return texts.length === 0 ? undefined : Object.fromEntries(texts);
 }
 
-const within = (value: number | undefined, min: number, max: number): number | undefined =>
+const clamp = (value: number | undefined, min: number, max: number): number | undefined =>
   value === undefined ? undefined : Math.min(max, Math.max(min, value));
 
-const filled = (list: string[]): string[] | undefined => (list.length === 0 ? undefined : list);
+const nonEmpty = (list: string[]): string[] | undefined => (list.length === 0 ? undefined : list);

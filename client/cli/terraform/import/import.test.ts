@@ -3,9 +3,9 @@ import { notificationTargetSpecSchema } from '../../../../api/terraform/schema/n
 import { runTaskSpecSchema } from '../../../../api/terraform/schema/run-task.js';
 import { runTriggerSpecSchema } from '../../../../api/terraform/schema/run-trigger.js';
 import { workspaceSpecSchema } from '../../../../api/terraform/schema/workspace.js';
-import { readAnswers } from './answers.js';
+import { parseResponseFile } from './answers.js';
 import type { ConvertOptions } from './conversion.js';
-import { convertAnswers } from './convert.js';
+import { convertResponses } from './convert.js';
 
 const SCHEMAS = {
   Workspace: workspaceSpecSchema,
@@ -89,14 +89,16 @@ const convert = (
   options: Partial<ConvertOptions> = {},
   files: Record<string, string> = { workspaces, rest, state },
 ) =>
-  convertAnswers(
-    Object.entries(files).flatMap(([file, text]) => readAnswers({ file, bytes: Buffer.from(text) }) ?? []),
+  convertResponses(
+    Object.entries(files).flatMap(
+      ([file, text]) => parseResponseFile({ file, bytes: Buffer.from(text) }) ?? [],
+    ),
     { namespace: 'iac', configurations: new Map(), ...options },
   );
 
 describe('importing saved API responses', () => {
   const { objects, states, findings } = convert({ serviceAccount: 'infra' });
-  const said = findings.map(({ effect, about, message }) => `${effect} ${about}: ${message}`);
+  const findingLines = findings.map(({ effect, about, message }) => `${effect} ${about}: ${message}`);
   const specOf = (kind: string, name: string) =>
     objects.find((object) => object.kind === kind && object.metadata.name === name)?.spec;
 
@@ -177,7 +179,7 @@ describe('importing saved API responses', () => {
     /note workspace network-prod: had auto-apply enabled/,
     /note workspace app: its version "~> 1\.5" is not an exact version/,
   ])('reports what cannot be converted: %s', (line) => {
-    expect(said.some((each) => line.test(each))).toBe(true);
+    expect(findingLines.some((each) => line.test(each))).toBe(true);
   });
 
   it('uses the given configurations and image', () => {
@@ -194,11 +196,11 @@ describe('importing saved API responses', () => {
   it('reports a state without a workspace, a version list without content, and duplicate names', () => {
     const alone = '{"version":4,"lineage":"l","serial":1,"resources":[]}';
     const list = '[{"workspace_id":"ws-2","version":1,"lineage":"l","serial":1}]';
-    const twins =
+    const duplicates =
       '[{"id":1,"name":"A b","execution_mode":"local"},{"id":2,"name":"a-b","execution_mode":"local"}]';
-    const told = convert({}, { workspaces, alone, list, twins });
-    expect(told.states).toEqual([]);
-    expect(told.findings.map(({ message }) => message)).toEqual(
+    const converted = convert({}, { workspaces, alone, list, twins: duplicates });
+    expect(converted.states).toEqual([]);
+    expect(converted.findings.map(({ message }) => message)).toEqual(
       expect.arrayContaining([
         expect.stringContaining('its workspace is unknown'),
         expect.stringContaining('the response has no content'),
@@ -208,6 +210,6 @@ describe('importing saved API responses', () => {
   });
 
   it('returns undefined for a file that is not JSON', () => {
-    expect(readAnswers({ file: 'x', bytes: Buffer.from('<html>') })).toBeUndefined();
+    expect(parseResponseFile({ file: 'x', bytes: Buffer.from('<html>') })).toBeUndefined();
   });
 });

@@ -1,7 +1,7 @@
 /** Reads the logs of a run's operations incrementally, continuing where the previous read ended. */
 import { OPERATIONS_PATH } from '../../../../api/terraform/operation.js';
 import { LOG_STREAMS, operationId, type LogStream } from '../../../../api/terraform/operation-terms.js';
-import { good, type ServerDesk } from '../server/ask.js';
+import { requireServerSuccess, type TfServerClient } from '../server/ask.js';
 
 /** Lines from one stream of one operation. */
 export interface LogPart {
@@ -22,7 +22,7 @@ export const OPERATION_NAMES = [
 
 /** Creates a log reader for the run with the given uid. */
 export function createLogReader(
-  desk: Pick<ServerDesk, 'ask'>,
+  client: Pick<TfServerClient, 'request'>,
   run: string,
   operations: readonly string[] = OPERATION_NAMES,
 ): { read: (isEnd: boolean) => Promise<LogPart[]> } {
@@ -37,9 +37,9 @@ export function createLogReader(
     const id = operationId(run, n === undefined ? { kind: 'apply' } : { kind: 'plan', n: Number(n) });
     const key = `${operation}/${stream}`;
     const { offset, rest } = tails.get(key) ?? { offset: 0, rest: Buffer.alloc(0) };
-    const answer = await desk.ask('GET', `${OPERATIONS_PATH}/${id}/log/${stream}?offset=${offset}`);
-    if (answer.status === 404) return undefined;
-    const { bytes } = good(answer);
+    const response = await client.request('GET', `${OPERATIONS_PATH}/${id}/log/${stream}?offset=${offset}`);
+    if (response.status === 404) return undefined;
+    const { bytes } = requireServerSuccess(response);
     const all = Buffer.concat([rest, bytes]);
     // The log may currently end in the middle of a line or a character.
     const end = isEnd ? all.length : all.lastIndexOf(0x0a) + 1;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { createStyle } from '../../core/render/style.js';
-import { engineLine } from './engine-line.js';
+import { formatEngineLine } from './engine-line.js';
 import { createLogReader } from './log-reader.js';
 
 const style = createStyle({ color: false, unicode: true });
@@ -18,7 +18,7 @@ describe('formatting a line of engine output', () => {
     ['{"torn', '{"torn'],
     ['', undefined],
   ])('%s', (line, shown) => {
-    expect(engineLine(line, style)).toBe(shown);
+    expect(formatEngineLine(line, style)).toBe(shown);
   });
 
   it.each([
@@ -27,16 +27,16 @@ describe('formatting a line of engine output', () => {
     '{"diagnostic":{"severity":"error","summary":"a\\u001b[2Jc"}}',
   ])('writes no control characters to the terminal: %j', (line) => {
     // eslint-disable-next-line no-control-regex -- the test checks for control characters
-    expect(engineLine(line, style)).not.toMatch(/[\u0000-\u001f\u007f]/);
+    expect(formatEngineLine(line, style)).not.toMatch(/[\u0000-\u001f\u007f]/);
   });
 });
 
 /** A fake server whose logs can grow. */
-function growing(logs: Record<string, string>) {
+function fakeLogServer(logs: Record<string, string>) {
   const asked: string[] = [];
   return {
     asked,
-    async ask(_method: string, path: string) {
+    async request(_method: string, path: string) {
       asked.push(path);
       const [, name = '', offset = '0'] = /-((?:plan-\d|apply)\/log\/\w+)\?offset=(\d+)$/.exec(path) ?? [];
       const text = logs[name];
@@ -51,9 +51,9 @@ describe('the log reader for a run', () => {
     const whole = Buffer.from('one\ntwö\nthree');
     const logs = { 'plan-1/log/out': whole.subarray(0, 7).toString('latin1'), 'plan-1/log/err': '' };
     const bytes = { end: 7 };
-    const desk = {
-      ...growing(logs),
-      async ask(_method: string, path: string) {
+    const server = {
+      ...fakeLogServer(logs),
+      async request(_method: string, path: string) {
         const offset = Number(/offset=(\d+)/.exec(path)?.[1] ?? 0);
         const isOut = path.includes('-plan-1/log/out');
         if (!path.includes('-plan-1/'))
@@ -62,7 +62,7 @@ describe('the log reader for a run', () => {
         return Promise.resolve({ status: 200, bytes: part, body: {} });
       },
     };
-    const reader = createLogReader(desk, RUN);
+    const reader = createLogReader(server, RUN);
     const read = async (isEnd: boolean): Promise<string[]> =>
       (await reader.read(isEnd)).flatMap(({ lines }) => lines);
     expect(await read(false)).toEqual(['one']);
@@ -73,7 +73,7 @@ describe('the log reader for a run', () => {
   });
 
   it('returns the logs of every plan and of the apply, including a lost plan', async () => {
-    const desk = growing({
+    const server = fakeLogServer({
       'plan-1/log/out': 'a\n',
       'plan-1/log/err': 'e\n',
       'plan-2/log/out': 'b\n',
@@ -81,13 +81,13 @@ describe('the log reader for a run', () => {
       'apply/log/out': 'c\n',
       'apply/log/err': '',
     });
-    const parts = await createLogReader(desk, RUN).read(true);
+    const parts = await createLogReader(server, RUN).read(true);
     expect(parts.filter(({ lines }) => lines.length > 0)).toEqual([
       { operation: 'plan-1', stream: 'out', lines: ['a'] },
       { operation: 'plan-1', stream: 'err', lines: ['e'] },
       { operation: 'plan-2', stream: 'out', lines: ['b'] },
       { operation: 'apply', stream: 'out', lines: ['c'] },
     ]);
-    expect(desk.asked[0]).toBe(`/ops/v1/${RUN}-plan-1/log/out?offset=0`);
+    expect(server.asked[0]).toBe(`/ops/v1/${RUN}-plan-1/log/out?offset=0`);
   });
 });

@@ -1,11 +1,15 @@
 import { TERRAFORM_KINDS } from '../../../../api/terraform/kinds.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { describeAny } from '../../core/any-kind.js';
+import { describeGenericObject } from '../../core/any-kind.js';
 import type { Style } from '../../core/render/style.js';
 import type { TfKind } from '../objects.js';
 
 /** Describes an object whose status has only conditions, by showing its columns and conditions. */
-export function describeOther(kind: TfKind, object: object, how: { style: Style; now: number }): string[] {
+export function describeSimpleTfObject(
+  kind: TfKind,
+  object: object,
+  options: { style: Style; now: number },
+): string[] {
   const descriptor = TERRAFORM_KINDS.find((each) => each.kind === kind);
-  return descriptor === undefined ? [] : describeAny(descriptor, object as KubeObject, how);
+  return descriptor === undefined ? [] : describeGenericObject(descriptor, object as KubeObject, options);
 }

@@ -3,40 +3,50 @@ import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
 import { fieldLines, timeWithAge } from '../../core/render/fields.js';
 import type { Style } from '../../core/render/style.js';
-import { table } from '../../core/render/table.js';
+import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age, elapsed } from '../../core/render/time.js';
-import { changesOf, hasEnded, phaseOf, SHOWN_DIGITS, typeOf } from '../plan-summary.js';
-import { waitingOf } from '../watch/transitions.js';
-import { personWaitOf } from '../watch/waits.js';
+import {
+  formatChangeCounts,
+  hasTfRunEnded,
+  formatTfRunPhase,
+  SHORT_DIGEST_LENGTH,
+  formatTfRunType,
+} from '../plan-summary.js';
+import { formatWaitReason } from '../watch/transitions.js';
+import { findRequiredUserAction } from '../watch/waits.js';
 
-export interface DescribeHow {
+export interface TfDescribeOptions {
   style: Style;
   now: number;
   /** Formats a suggested command by prefixing the CLI's name. */
-  say: (command: string) => string;
+  formatCommand: (command: string) => string;
 }
 
 /** @param workspace the run's workspace, or undefined if it no longer exists */
-export function describeRun(run: TerraformRun, workspace: Workspace | undefined, how: DescribeHow): string[] {
-  const { style, now } = how;
+export function describeTfRun(
+  run: TerraformRun,
+  workspace: Workspace | undefined,
+  options: TfDescribeOptions,
+): string[] {
+  const { style, now } = options;
   return [
-    ...headLines(run, how),
+    ...headLines(run, options),
     ...section('Approval', approvalLines(run, workspace), style),
     ...section('Tasks', taskLines(run), style),
     ...section('Resources', resourceLines(run), style),
-    ...section('In doubt', doubtLines(run, style), style),
+    ...section('In doubt', inDoubtLines(run, style), style),
     ...section('Triggers', triggerLines(run), style),
     ...section('Deliveries', deliveryLines(run, now), style),
     ...section('Outputs', outputLines(run), style),
-    ...section('Next', nextLines(run, how), style),
+    ...section('Next', nextCommandLines(run, options), style),
   ];
 }
 
 const section = (title: string, lines: readonly string[], style: Style): string[] =>
   lines.length === 0 ? [] : ['', style.bold(`${title}:`), ...lines.map((line) => `  ${line}`)];
 
-function headLines(run: TerraformRun, { style, now }: DescribeHow): string[] {
+function headLines(run: TerraformRun, { style, now }: TfDescribeOptions): string[] {
   const { metadata, spec, status } = run;
   const partial = status?.partial === true ? '; the plan was partially applied and the state was saved' : '';
   return fieldLines(
@@ -44,20 +54,20 @@ function headLines(run: TerraformRun, { style, now }: DescribeHow): string[] {
       ['Run', style.bold(oneLine(metadata.name))],
       ['Namespace', oneLine(metadata.namespace ?? '')],
       ['Workspace', oneLine(spec.workspaceRef.name)],
-      ['Type', typeOf(run)],
-      ['Phase', `${phaseOf(run)}${partial}`],
+      ['Type', formatTfRunType(run)],
+      ['Phase', `${formatTfRunPhase(run)}${partial}`],
       ['Message', status?.message === undefined ? undefined : oneLine(status.message)],
-      ['Waiting', waitingOf(run)],
+      ['Waiting', formatWaitReason(run)],
       ['Requested by', status?.requester === undefined ? undefined : oneLine(status.requester)],
       ['Description', spec.description === undefined ? undefined : oneLine(spec.description)],
       ['Targets', spec.targets?.map(oneLine).join(', ')],
       ['Replace', spec.replace?.map(oneLine).join(', ')],
-      ['Plan', changesOf(status)],
+      ['Plan', formatChangeCounts(status)],
       [
         'Digest',
         status?.planDigest === undefined
           ? undefined
-          : `${status.planDigest.slice(0, SHOWN_DIGITS)} (${status.planDigest})`,
+          : `${status.planDigest.slice(0, SHORT_DIGEST_LENGTH)} (${status.planDigest})`,
       ],
       ['Engine', status?.engineVersion === undefined ? undefined : oneLine(status.engineVersion)],
       ['Host', status?.host === undefined ? undefined : oneLine(status.host)],
@@ -98,7 +108,7 @@ function taskLines({ status }: TerraformRun): string[] {
       oneLine(overrideBy === undefined ? (message ?? '') : `overridden by ${overrideBy}; ${message ?? ''}`),
     ],
   );
-  return rows.length === 0 ? [] : table(['TASK', 'STAGE', 'LEVEL', 'RESULT', ''], rows);
+  return rows.length === 0 ? [] : renderTextTable(['TASK', 'STAGE', 'LEVEL', 'RESULT', ''], rows);
 }
 
 function resourceLines({ status }: TerraformRun): string[] {
@@ -107,14 +117,14 @@ function resourceLines({ status }: TerraformRun): string[] {
     oneLine(resourceAddress),
     applyStatus,
   ]);
-  const left = status?.resourcesLeftOut ?? 0;
+  const omitted = status?.resourcesLeftOut ?? 0;
   return [
-    ...(rows.length === 0 ? [] : table(['ACTION', 'ADDRESS', 'APPLY'], rows)),
-    ...(left > 0 ? [`and ${left} more`] : []),
+    ...(rows.length === 0 ? [] : renderTextTable(['ACTION', 'ADDRESS', 'APPLY'], rows)),
+    ...(omitted > 0 ? [`and ${omitted} more`] : []),
   ];
 }
 
-const doubtLines = ({ status }: TerraformRun, style: Style): string[] =>
+const inDoubtLines = ({ status }: TerraformRun, style: Style): string[] =>
   (status?.inDoubt ?? []).map(({ address, action, id }) =>
     style.bad(
       oneLine(`${action} ${address}${id === undefined ? '' : `, id ${id}`}: may or may not have happened`),
@@ -129,7 +139,7 @@ export function triggerLines({ status }: Pick<TerraformRun, 'status'>): string[]
     trigger.temporarilyDisabled === true ? `${trigger.status}, disabled` : trigger.status,
     oneLine(trigger.targetRun ?? trigger.errorMessage ?? trigger.disabledBy ?? ''),
   ]);
-  return rows.length === 0 ? [] : table(['TRIGGER', 'TARGET', 'STATUS', ''], rows);
+  return rows.length === 0 ? [] : renderTextTable(['TRIGGER', 'TARGET', 'STATUS', ''], rows);
 }
 
 /** Renders the run's notification deliveries. */
@@ -143,26 +153,29 @@ export function deliveryLines({ status }: Pick<TerraformRun, 'status'>, now: num
     age(delivery.completedAt, now),
     oneLine(delivery.errorMessage ?? ''),
   ]);
-  return rows.length === 0 ? [] : table(['TARGET', 'EVENT', 'STATUS', 'ANSWER', 'RETRIES', 'AGE', ''], rows);
+  return rows.length === 0
+    ? []
+    : renderTextTable(['TARGET', 'EVENT', 'STATUS', 'ANSWER', 'RETRIES', 'AGE', ''], rows);
 }
 
 const outputLines = ({ status }: TerraformRun): string[] =>
   Object.entries(status?.outputs ?? {}).map(([name, value]) => oneLine(`${name} = ${value}`));
 
 /** Suggests commands for the run's current phase. */
-function nextLines(run: TerraformRun, { say }: DescribeHow): string[] {
+function nextCommandLines(run: TerraformRun, { formatCommand }: TfDescribeOptions): string[] {
   const { metadata, spec, status } = run;
-  const wait = personWaitOf(run);
-  if (wait !== undefined) return wait.next.map(say);
-  if (!hasEnded(run)) return [say(`tf watch ${metadata.name}`), say(`tf logs ${metadata.name} --follow`)];
+  const wait = findRequiredUserAction(run);
+  if (wait !== undefined) return wait.next.map(formatCommand);
+  if (!hasTfRunEnded(run))
+    return [formatCommand(`tf watch ${metadata.name}`), formatCommand(`tf logs ${metadata.name} --follow`)];
   switch (status?.phase) {
     case 'apply_unknown':
       return [
-        say(`tf get runs -w ${spec.workspaceRef.name}`),
-        say(`tf describe workspace/${spec.workspaceRef.name}`),
+        formatCommand(`tf get runs -w ${spec.workspaceRef.name}`),
+        formatCommand(`tf describe workspace/${spec.workspaceRef.name}`),
       ];
     case 'failed':
-      return [say(`tf logs ${metadata.name}`)];
+      return [formatCommand(`tf logs ${metadata.name}`)];
     default:
       return [];
   }

@@ -2,12 +2,18 @@
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
 import { fieldLines, timeWithAge } from '../../core/render/fields.js';
-import { table } from '../../core/render/table.js';
+import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
-import { changesOf, conditionOf, hasEnded, phaseOf, typeOf } from '../plan-summary.js';
-import { personWaitOf } from '../watch/waits.js';
-import type { DescribeHow } from './describe-run.js';
+import {
+  formatChangeCounts,
+  findTfCondition,
+  hasTfRunEnded,
+  formatTfRunPhase,
+  formatTfRunType,
+} from '../plan-summary.js';
+import { findRequiredUserAction } from '../watch/waits.js';
+import type { TfDescribeOptions } from './describe-run.js';
 
 const MAX_RUNS = 10;
 
@@ -15,31 +21,31 @@ const MAX_RUNS = 10;
 export function describeWorkspace(
   workspace: Workspace,
   runs: readonly TerraformRun[],
-  how: DescribeHow,
+  options: TfDescribeOptions,
 ): string[] {
-  const { style, now } = how;
+  const { style, now } = options;
   const title = (text: string): string[] => ['', style.bold(`${text}:`)];
   const rows = runs
     .slice(0, MAX_RUNS)
     .map((run) => [
       run.metadata.name,
-      typeOf(run),
-      phaseOf(run),
-      changesOf(run.status) ?? '',
+      formatTfRunType(run),
+      formatTfRunPhase(run),
+      formatChangeCounts(run.status) ?? '',
       age(run.metadata.creationTimestamp, now),
     ]);
-  const doubts = workspace.status?.inDoubt ?? [];
-  const next = nextLines(workspace, runs, how);
+  const inDoubt = workspace.status?.inDoubt ?? [];
+  const next = nextCommandLines(workspace, runs, options);
   return [
-    ...headLines(workspace, runs, how),
-    ...(doubts.length === 0 ? [] : title('In doubt')),
-    ...doubts.map(({ address, action, id }) =>
+    ...headLines(workspace, runs, options),
+    ...(inDoubt.length === 0 ? [] : title('In doubt')),
+    ...inDoubt.map(({ address, action, id }) =>
       style.bad(`  ${oneLine(`${action} ${address}${id === undefined ? '' : `, id ${id}`}`)}`),
     ),
     ...(rows.length === 0 ? [] : title('Runs')),
     ...(rows.length === 0
       ? []
-      : table(['RUN', 'TYPE', 'PHASE', 'PLAN', 'AGE'], rows).map((line) => `  ${line}`)),
+      : renderTextTable(['RUN', 'TYPE', 'PHASE', 'PLAN', 'AGE'], rows).map((line) => `  ${line}`)),
     ...(next.length === 0 ? [] : title('Next')),
     ...next.map((line) => `  ${line}`),
   ];
@@ -48,10 +54,10 @@ export function describeWorkspace(
 function headLines(
   workspace: Workspace,
   runs: readonly TerraformRun[],
-  { style, now }: DescribeHow,
+  { style, now }: TfDescribeOptions,
 ): string[] {
   const { metadata, spec, status } = workspace;
-  const ready = conditionOf(workspace, 'Ready');
+  const ready = findTfCondition(workspace, 'Ready');
   const state = status?.stateVersion;
   return fieldLines(
     [
@@ -68,7 +74,7 @@ function headLines(
           : oneLine(`${ready.status} ${ready.reason}: ${ready.message}`),
       ],
       ['State', status?.state],
-      ['Held by', heldBy(workspace, runs, now)],
+      ['Held by', formatLockHolder(workspace, runs, now)],
       ['Locked', spec.locked === true ? oneLine(spec.lockReason ?? 'no reason given') : undefined],
       [
         'Version',
@@ -81,7 +87,7 @@ function headLines(
         spec.planOnly === true ? 'never' : spec.autoApply === true ? 'automatically' : 'after approval',
       ],
       ['Waiting', status?.waitingRuns === undefined ? undefined : `${status.waitingRuns} runs`],
-      ['Drift', driftOf(workspace, now)],
+      ['Drift', formatDrift(workspace, now)],
       ['Created', timeWithAge(metadata.creationTimestamp, age(metadata.creationTimestamp, now))],
     ],
     style,
@@ -89,7 +95,11 @@ function headLines(
 }
 
 /** The lock identifies a run by uid, so this looks up the run's name. */
-function heldBy({ status }: Workspace, runs: readonly TerraformRun[], now: number): string | undefined {
+function formatLockHolder(
+  { status }: Workspace,
+  runs: readonly TerraformRun[],
+  now: number,
+): string | undefined {
   const { lock } = status ?? {};
   if (lock === undefined) return undefined;
   const holder = runs.find(({ metadata }) => metadata.uid === lock.holder)?.metadata.name ?? lock.holder;
@@ -97,7 +107,7 @@ function heldBy({ status }: Workspace, runs: readonly TerraformRun[], now: numbe
   return oneLine(`${lock.kind} ${holder}${since}${lock.reason === undefined ? '' : `: ${lock.reason}`}`);
 }
 
-function driftOf({ status }: Workspace, now: number): string | undefined {
+function formatDrift({ status }: Workspace, now: number): string | undefined {
   const { drift } = status ?? {};
   if (drift === undefined) return undefined;
   const found = drift.hasDrift
@@ -107,24 +117,28 @@ function driftOf({ status }: Workspace, now: number): string | undefined {
   return oneLine(`${found} (check ${drift.checkStatus}${error}, ${age(drift.lastCheckAt, now)} ago)`);
 }
 
-function nextLines(workspace: Workspace, runs: readonly TerraformRun[], { say }: DescribeHow): string[] {
+function nextCommandLines(
+  workspace: Workspace,
+  runs: readonly TerraformRun[],
+  { formatCommand }: TfDescribeOptions,
+): string[] {
   const { metadata, spec, status } = workspace;
-  if (spec.locked === true) return [say(`tf unlock ${metadata.name}`)];
-  const resolve = say(`tf resolve ${metadata.name} --reason "what was found"`);
+  if (spec.locked === true) return [formatCommand(`tf unlock ${metadata.name}`)];
+  const resolve = formatCommand(`tf resolve ${metadata.name} --reason "what was found"`);
   const ready = status?.conditions?.find(({ type }) => type === 'Ready')?.reason;
-  if (ready === 'FormerState') return [say(`tf adopt ${metadata.name}`), resolve];
-  if (ready === 'StateWentBack') return [say(`tf state versions ${metadata.name}`), resolve];
+  if (ready === 'FormerState') return [formatCommand(`tf adopt ${metadata.name}`), resolve];
+  if (ready === 'StateWentBack') return [formatCommand(`tf state versions ${metadata.name}`), resolve];
   if (status?.state === 'needs_reconcile') {
-    const live = runs.find((run) => run.spec.reconcile === true && !hasEnded(run));
-    const wait = live === undefined ? undefined : personWaitOf(live);
+    const live = runs.find((run) => run.spec.reconcile === true && !hasTfRunEnded(run));
+    const wait = live === undefined ? undefined : findRequiredUserAction(live);
     return [
-      ...(wait?.next ?? []).map(say),
-      ...(live === undefined ? [say(`tf run ${metadata.name} --reconcile`)] : []),
+      ...(wait?.next ?? []).map(formatCommand),
+      ...(live === undefined ? [formatCommand(`tf run ${metadata.name} --reconcile`)] : []),
       resolve,
     ];
   }
-  const waiting = runs.map(personWaitOf).find((wait) => wait !== undefined);
-  if (waiting !== undefined) return waiting.next.map(say);
-  if (status?.lock?.kind === 'user') return [say(`tf state unlock ${metadata.name}`)];
-  return runs.some((run) => !hasEnded(run)) ? [] : [say(`tf run ${metadata.name}`)];
+  const waiting = runs.map(findRequiredUserAction).find((wait) => wait !== undefined);
+  if (waiting !== undefined) return waiting.next.map(formatCommand);
+  if (status?.lock?.kind === 'user') return [formatCommand(`tf state unlock ${metadata.name}`)];
+  return runs.some((run) => !hasTfRunEnded(run)) ? [] : [formatCommand(`tf run ${metadata.name}`)];
 }

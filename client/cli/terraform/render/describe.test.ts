@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { createStyle } from '../../core/render/style.js';
 import { conditionIs, DIGEST, runOf, workspaceOf } from '../testing/objects.js';
-import { describeRun } from './describe-run.js';
+import { describeTfRun } from './describe-run.js';
 import { describeWorkspace } from './describe-workspace.js';
 
 const how = {
   style: createStyle({ color: false, unicode: true }),
   now: Date.parse('2026-11-30T11:00:00Z'),
-  say: (command: string) => `drover ${command} -n shop`,
+  formatCommand: (command: string) => `drover ${command} -n shop`,
 };
 
 const planned = {
@@ -38,7 +38,7 @@ const planned = {
 
 describe('describing a run that is waiting for approval', () => {
   const approval = { approvers: { users: ['carol'], groups: ['leads'] }, quorum: 2, excludeRequester: true };
-  const lines = describeRun(
+  const lines = describeTfRun(
     runOf({
       ...planned,
       conditions: [...planned.conditions],
@@ -73,7 +73,7 @@ describe('describing a run that is waiting for approval', () => {
 
 describe('describing a run', () => {
   it('shows the changes in doubt and the next command after apply_unknown', () => {
-    const lines = describeRun(
+    const lines = describeTfRun(
       runOf({
         phase: 'apply_unknown',
         stage: 'applying',
@@ -90,7 +90,7 @@ describe('describing a run', () => {
 
   it('shows since when the host has been silent and how to release the run', () => {
     const silent = conditionIs('Progressing', 'False', 'HostSilent', 'host h7 says nothing since 10:05');
-    const lines = describeRun(
+    const lines = describeTfRun(
       runOf({ phase: 'running', stage: 'applying', conditions: [silent] }),
       undefined,
       how,

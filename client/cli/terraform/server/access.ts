@@ -28,15 +28,15 @@ export interface ServerAccess {
   /** When the token expires, if known. */
   expiresAt?: string;
   /** Describes the token's owner in messages. */
-  whose: string;
+  identity: string;
 }
 
 /** The ConfigMap that publishes the server's address: `url` and optionally `ca.crt`. */
-const INSTALLATION = { namespace: 'drover-system', name: 'drover-server' };
+const SERVER_CONFIG_MAP = { namespace: 'drover-system', name: 'drover-server' };
 /**
  * The default ServiceAccount in the local environment, where anyone with access to the data dir has full permissions.
  */
-const EMBEDDED_ACCOUNT = 'drover-system/drover-person';
+const LOCAL_ACCOUNT = 'drover-system/drover-person';
 const TOKEN_SECONDS = 3600;
 
 interface ConfigMap {
@@ -49,26 +49,26 @@ interface ConfigMap {
  *
  * @throws CliError that names the missing option
  */
-export async function openServer(
+export async function resolveServerAccess(
   context: CommandContext,
   cluster: Cluster,
   options: ServerOptions,
 ): Promise<ServerAccess> {
-  const [place, token] = await Promise.all([
-    placeOf(context, cluster, options),
-    tokenOf(context, cluster, options),
+  const [endpoint, token] = await Promise.all([
+    resolveEndpoint(context, cluster, options),
+    resolveToken(context, cluster, options),
   ]);
-  return { ...place, ...token };
+  return { ...endpoint, ...token };
 }
 
-async function placeOf(
+async function resolveEndpoint(
   { environment }: CommandContext,
   cluster: Cluster,
   options: ServerOptions,
 ): Promise<{ url: string; ca?: string }> {
   const ca = options.serverCa === undefined ? {} : { ca: await readText(options.serverCa, '--server-ca') };
-  const named = options.server ?? (environment.env.DROVER_IAC_SERVER_URL || undefined);
-  if (named !== undefined) return { url: named, ...ca };
+  const explicitUrl = options.server ?? (environment.env.DROVER_IAC_SERVER_URL || undefined);
+  if (explicitUrl !== undefined) return { url: explicitUrl, ...ca };
   if (cluster.embedded !== undefined) {
     const url = cluster.embedded.endpoints.server ?? undefined;
     if (url !== undefined) return { url };
@@ -76,18 +76,18 @@ async function placeOf(
       hints: ['start it with "drover up", which does not restart running components'],
     });
   }
-  const said = await cluster.kube
-    .get<ConfigMap>({ apiVersion: 'v1', kind: 'ConfigMap', ...INSTALLATION })
+  const configMap = await cluster.kube
+    .get<ConfigMap>({ apiVersion: 'v1', kind: 'ConfigMap', ...SERVER_CONFIG_MAP })
     .catch((error: unknown) => {
       if (error instanceof KubeError && error.code === 403) return undefined;
       throw error;
     });
-  const { url, 'ca.crt': installed } = said?.data ?? {};
+  const { url, 'ca.crt': installed } = configMap?.data ?? {};
   if (url !== undefined) return { url, ...(installed !== undefined && { ca: installed }), ...ca };
   throw new CliError('cannot determine the address of drover-server', {
     hints: [
       'pass --server URL (or set DROVER_IAC_SERVER_URL), and --server-ca FILE if it uses a private CA',
-      `or publish it for all users in ConfigMap ${INSTALLATION.namespace}/${INSTALLATION.name}, keys "url" and "ca.crt"`,
+      `or publish it for all users in ConfigMap ${SERVER_CONFIG_MAP.namespace}/${SERVER_CONFIG_MAP.name}, keys "url" and "ca.crt"`,
     ],
   });
 }
@@ -96,19 +96,19 @@ async function placeOf(
  * Uses the token file if given. Otherwise requests a token for a ServiceAccount, which the user must be permitted to
  * do.
  */
-async function tokenOf(
+async function resolveToken(
   { environment, program }: CommandContext,
   cluster: Cluster,
   options: ServerOptions,
-): Promise<Pick<ServerAccess, 'token' | 'expiresAt' | 'whose'>> {
+): Promise<Pick<ServerAccess, 'token' | 'expiresAt' | 'identity'>> {
   if (options.tokenFile !== undefined) {
     const token = (await readText(options.tokenFile, '--token-file')).trim();
-    return { token, whose: `the token in ${options.tokenFile}` };
+    return { token, identity: `the token in ${options.tokenFile}` };
   }
   const account =
     options.account ??
     (environment.env.DROVER_TF_ACCOUNT || undefined) ??
-    ((cluster.embedded?.endpoints.server ?? null) === null ? undefined : EMBEDDED_ACCOUNT);
+    ((cluster.embedded?.endpoints.server ?? null) === null ? undefined : LOCAL_ACCOUNT);
   if (account === undefined) {
     throw new CliError('drover-server requires a token issued specifically for it', {
       hints: [
@@ -119,14 +119,14 @@ async function tokenOf(
   }
   const parts = account.split('/');
   const name = parts.pop() ?? '';
-  return accountToken(cluster, { namespace: parts[0] ?? cluster.namespace, name });
+  return requestAccountToken(cluster, { namespace: parts[0] ?? cluster.namespace, name });
 }
 
-async function accountToken(
+async function requestAccountToken(
   { kube }: Cluster,
   { namespace, name }: { namespace: string; name: string },
-): Promise<Pick<ServerAccess, 'token' | 'expiresAt' | 'whose'>> {
-  const answer = await kube
+): Promise<Pick<ServerAccess, 'token' | 'expiresAt' | 'identity'>> {
+  const response = await kube
     .raw<{ status: { token: string; expirationTimestamp?: string } }>({
       method: 'POST',
       path: `/api/v1/namespaces/${encodeURIComponent(namespace)}/serviceaccounts/${encodeURIComponent(name)}/token`,
@@ -150,10 +150,10 @@ async function accountToken(
         },
       );
     });
-  const { token, expirationTimestamp } = answer.status;
+  const { token, expirationTimestamp } = response.status;
   return {
     token,
-    whose: `ServiceAccount ${namespace}/${name}`,
+    identity: `ServiceAccount ${namespace}/${name}`,
     ...(expirationTimestamp !== undefined && { expiresAt: expirationTimestamp }),
   };
 }

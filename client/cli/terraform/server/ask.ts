@@ -6,7 +6,7 @@ import { CliError } from '../../core/cli-error.js';
 import type { ServerAccess } from './access.js';
 
 /** A response with any status code. */
-export interface ServerAnswer {
+export interface TfServerResponse {
   status: number;
   bytes: Buffer;
   /** The parsed JSON body. Empty if the body is not a JSON object. */
@@ -14,9 +14,13 @@ export interface ServerAnswer {
 }
 
 /** Sends requests with one user's credentials. */
-export interface ServerDesk {
+export interface TfServerClient {
   /** @throws CliError if the server is unreachable, fails, or rejects the token or its permissions */
-  ask(method: string, path: string, body?: { json: unknown } | { bytes: Buffer }): Promise<ServerAnswer>;
+  request(
+    method: string,
+    path: string,
+    body?: { json: unknown } | { bytes: Buffer },
+  ): Promise<TfServerResponse>;
   close(): Promise<void>;
 }
 
@@ -24,11 +28,11 @@ const TIMEOUT_MS = 120_000;
 const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|\[::1\])$/;
 
 /** @throws CliError if the URL would send the token over the network unencrypted */
-export function openDesk({ url, ca, token, whose }: ServerAccess): ServerDesk {
-  const base = addressOf(url);
+export function createTfServerClient({ url, ca, token, identity }: ServerAccess): TfServerClient {
+  const base = parseServerUrl(url);
   const agent = new Agent({ connect: { ...(ca !== undefined && { ca }) } });
   return {
-    async ask(method, path, body) {
+    async request(method, path, body) {
       const response = await fetch(new URL(path, base), {
         method,
         dispatcher: agent,
@@ -37,39 +41,42 @@ export function openDesk({ url, ca, token, whose }: ServerAccess): ServerDesk {
         headers: { authorization: `Bearer ${token}`, ...headersOf(body) },
         ...(body !== undefined && { body: 'json' in body ? JSON.stringify(body.json) : body.bytes }),
       }).catch((error: unknown) => {
-        throw unreachable(url, error);
+        throw unreachableError(url, error);
       });
       const bytes = Buffer.from(await response.arrayBuffer());
       const value = parseJson(bytes.toString('utf8'));
-      const answer = { status: response.status, bytes, body: isObject(value) ? value : {} };
-      if (answer.status === 401 || answer.status === 403 || answer.status >= 500)
-        throw new CliError(`request to drover-server failed (${answer.status}): ${messageOf(answer)}`, {
-          hints:
-            answer.status >= 500
-              ? ['run the command again to retry; see the drover-server log for details']
-              : [
-                  `the request used ${whose}; see "People" under "Operating drover-server" in the Drover manual`,
-                ],
-        });
-      return answer;
+      const result = { status: response.status, bytes, body: isObject(value) ? value : {} };
+      if (result.status === 401 || result.status === 403 || result.status >= 500)
+        throw new CliError(
+          `request to drover-server failed (${result.status}): ${serverErrorMessage(result)}`,
+          {
+            hints:
+              result.status >= 500
+                ? ['run the command again to retry; see the drover-server log for details']
+                : [
+                    `the request used ${identity}; see "People" under "Operating drover-server" in the Drover manual`,
+                  ],
+          },
+        );
+      return result;
     },
     close: () => agent.close(),
   };
 }
 
 /** Extracts the error message from a failed response. */
-export function messageOf({ status, body }: ServerAnswer): string {
+export function serverErrorMessage({ status, body }: TfServerResponse): string {
   const { error } = body;
   return isObject(error) && typeof error.message === 'string' ? error.message : `HTTP status ${status}`;
 }
 
 /** Returns the response if it succeeded. @throws CliError with the server's error message */
-export function good(answer: ServerAnswer): ServerAnswer {
-  if (answer.status < 300) return answer;
-  throw new CliError(`drover-server rejected the request: ${messageOf(answer)}`);
+export function requireServerSuccess(result: TfServerResponse): TfServerResponse {
+  if (result.status < 300) return result;
+  throw new CliError(`drover-server rejected the request: ${serverErrorMessage(result)}`);
 }
 
-function addressOf(url: string): URL {
+function parseServerUrl(url: string): URL {
   const base = URL.canParse(url) ? new URL(url) : undefined;
   const isSafe = base?.protocol === 'https:' || (base?.protocol === 'http:' && LOOPBACK.test(base.hostname));
   if (base !== undefined && isSafe) return base;
@@ -88,7 +95,7 @@ function headersOf(body: { json: unknown } | { bytes: Buffer } | undefined): Rec
   };
 }
 
-function unreachable(url: string, error: unknown): CliError {
+function unreachableError(url: string, error: unknown): CliError {
   const { cause, message } = error as Error & { cause?: { message?: string } };
   return new CliError(`cannot reach drover-server at ${url}: ${cause?.message ?? message}`, {
     hints: [

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { hostname, userInfo } from 'node:os';
 import { STATES_PATH, type SlotView } from '../../../../api/terraform/run-pin.js';
 import { CliError } from '../../core/cli-error.js';
-import { good, messageOf, type ServerDesk } from '../server/ask.js';
+import { requireServerSuccess, serverErrorMessage, type TfServerClient } from '../server/ask.js';
 
 /** A state version as listed by the server. */
 export interface StateVersion {
@@ -20,14 +20,14 @@ export interface StateVersion {
   rollbackOf?: number;
 }
 
-export interface StateDesk {
+export interface WorkspaceStateClient {
   slot(): Promise<SlotView>;
   /** Lists the versions, newest first. */
   versions(): Promise<StateVersion[]>;
   /** Returns the latest state or the given version. The buffer is empty if there is no state. */
   read(version?: number): Promise<Buffer>;
   /** Runs `work` while holding the workspace lock, and always releases the lock afterward. */
-  locked<T>(operation: string, work: (lock: string) => Promise<T>): Promise<T>;
+  withLock<T>(operation: string, work: (lock: string) => Promise<T>): Promise<T>;
   store(lock: string, bytes: Buffer): Promise<void>;
   rollBack(lock: string, version: number): Promise<StateVersion>;
   /** @param id if absent, removes any lock that is not held by a run */
@@ -35,25 +35,31 @@ export interface StateDesk {
 }
 
 /** @param uid the workspace's uid */
-export function createStateDesk(desk: Pick<ServerDesk, 'ask'>, uid: string): StateDesk {
+export function createWorkspaceStateClient(
+  client: Pick<TfServerClient, 'request'>,
+  uid: string,
+): WorkspaceStateClient {
   const path = `${STATES_PATH}/${uid}`;
   const unlock = async (id: string | undefined): Promise<void> => {
-    good(await desk.ask('UNLOCK', path, id === undefined ? undefined : { json: { ID: id } }));
+    requireServerSuccess(
+      await client.request('UNLOCK', path, id === undefined ? undefined : { json: { ID: id } }),
+    );
   };
   return {
-    slot: async () => good(await desk.ask('GET', `${path}/slot`)).body as unknown as SlotView,
+    slot: async () =>
+      requireServerSuccess(await client.request('GET', `${path}/slot`)).body as unknown as SlotView,
     async versions() {
-      const { body } = good(await desk.ask('GET', `${path}/versions`));
+      const { body } = requireServerSuccess(await client.request('GET', `${path}/versions`));
       const { versions } = body as { versions?: StateVersion[] };
       return (versions ?? []).toSorted((a, b) => b.version - a.version);
     },
     async read(version) {
-      const answer = good(
-        await desk.ask('GET', version === undefined ? path : `${path}/versions/${version}`),
+      const response = requireServerSuccess(
+        await client.request('GET', version === undefined ? path : `${path}/versions/${version}`),
       );
-      return answer.status === 204 ? Buffer.alloc(0) : answer.bytes;
+      return response.status === 204 ? Buffer.alloc(0) : response.bytes;
     },
-    async locked(operation, work) {
+    async withLock(operation, work) {
       const id = randomUUID();
       const info = {
         ID: id,
@@ -64,15 +70,15 @@ export function createStateDesk(desk: Pick<ServerDesk, 'ask'>, uid: string): Sta
         Who: `${userInfo().username}@${hostname()}`,
         Created: new Date().toISOString(),
       };
-      const taken = await desk.ask('LOCK', path, { json: info });
-      if (taken.status === 423) {
-        const { Who, Created, Operation, Info } = taken.body;
+      const lockResponse = await client.request('LOCK', path, { json: info });
+      if (lockResponse.status === 423) {
+        const { Who, Created, Operation, Info } = lockResponse.body;
         throw new CliError(
           `the state has been locked by ${[Who, Operation, Info].filter((word) => word !== '' && word !== undefined).join(', ')} since ${String(Created)}`,
           { hints: ['wait for the lock, or remove it if the engine has crashed: tf state unlock'] },
         );
       }
-      good(taken);
+      requireServerSuccess(lockResponse);
       try {
         return await work(id);
       } finally {
@@ -80,12 +86,13 @@ export function createStateDesk(desk: Pick<ServerDesk, 'ask'>, uid: string): Sta
       }
     },
     async store(lock, bytes) {
-      const answer = await desk.ask('POST', `${path}?ID=${lock}`, { bytes });
-      if (answer.status >= 300) throw new CliError(`the state was not stored: ${messageOf(answer)}`);
+      const response = await client.request('POST', `${path}?ID=${lock}`, { bytes });
+      if (response.status >= 300)
+        throw new CliError(`the state was not stored: ${serverErrorMessage(response)}`);
     },
     async rollBack(lock, version) {
-      const answer = await desk.ask('POST', `${path}/rollback?version=${version}&ID=${lock}`);
-      return good(answer).body as unknown as StateVersion;
+      const response = await client.request('POST', `${path}/rollback?version=${version}&ID=${lock}`);
+      return requireServerSuccess(response).body as unknown as StateVersion;
     },
     unlock,
   };

@@ -12,22 +12,22 @@ export interface StateChange {
 
 /** @returns undefined if either input is not a valid state */
 export function diffStates(before: string, after: string): StateChange[] | undefined {
-  const [old, young] = [partsOf(before), partsOf(after)];
-  if (old === undefined || young === undefined) return undefined;
-  const addresses = [...new Set([...old.keys(), ...young.keys()])].sort();
+  const [oldParts, newParts] = [indexByAddress(before), indexByAddress(after)];
+  if (oldParts === undefined || newParts === undefined) return undefined;
+  const addresses = [...new Set([...oldParts.keys(), ...newParts.keys()])].sort();
   return addresses.flatMap((address): StateChange[] => {
-    const [was, is] = [old.get(address), young.get(address)];
-    if (was === undefined) return [{ kind: 'added', address }];
-    if (is === undefined) return [{ kind: 'removed', address }];
-    const attributes = [...new Set([...Object.keys(was), ...Object.keys(is)])]
-      .filter((name) => JSON.stringify(was[name]) !== JSON.stringify(is[name]))
+    const [oldAttributes, newAttributes] = [oldParts.get(address), newParts.get(address)];
+    if (oldAttributes === undefined) return [{ kind: 'added', address }];
+    if (newAttributes === undefined) return [{ kind: 'removed', address }];
+    const attributes = [...new Set([...Object.keys(oldAttributes), ...Object.keys(newAttributes)])]
+      .filter((name) => JSON.stringify(oldAttributes[name]) !== JSON.stringify(newAttributes[name]))
       .sort();
     return attributes.length === 0 ? [] : [{ kind: 'changed', address, attributes }];
   });
 }
 
 /** Returns the attributes of each instance and output by address. Empty text counts as an empty state. */
-function partsOf(text: string): Map<string, Record<string, unknown>> | undefined {
+function indexByAddress(text: string): Map<string, Record<string, unknown>> | undefined {
   const parts = new Map<string, Record<string, unknown>>();
   if (text.trim() === '') return parts;
   const state = parseJson(text);

@@ -2,7 +2,7 @@
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
-import { conditionOf, phaseOf, planSummaryOf } from '../plan-summary.js';
+import { findTfCondition, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
 
 /** Returns a line for each change, or for the whole status if there is no previous version. */
 export function transitionLines(
@@ -11,9 +11,10 @@ export function transitionLines(
   style: Style,
 ): string[] {
   const lines: string[] = [];
-  if (before === undefined || phaseOf(before) !== phaseOf(after)) lines.push(phaseLine(after, style));
-  const plan = planSummaryOf(after.status);
-  if (plan !== undefined && plan !== planSummaryOf(before?.status)) lines.push(`  plan: ${plan}`);
+  if (before === undefined || formatTfRunPhase(before) !== formatTfRunPhase(after))
+    lines.push(phaseLine(after, style));
+  const plan = formatPlanSummary(after.status);
+  if (plan !== undefined && plan !== formatPlanSummary(before?.status)) lines.push(`  plan: ${plan}`);
   lines.push(...taskLines(before, after, style), ...resourceLines(before, after, style));
   for (const answer of (after.status?.answers ?? []).slice(before?.status?.answers?.length ?? 0)) {
     const comment = answer.comment === undefined ? '' : `: ${oneLine(answer.comment)}`;
@@ -22,28 +23,28 @@ export function transitionLines(
     );
   }
   lines.push(...triggerLines(before, after));
-  const waiting = waitingOf(after);
-  if (waiting !== undefined && waiting !== (before === undefined ? undefined : waitingOf(before)))
+  const waiting = formatWaitReason(after);
+  if (waiting !== undefined && waiting !== (before === undefined ? undefined : formatWaitReason(before)))
     lines.push(`  ${style.warn(`waiting: ${waiting}`)}`);
   return lines;
 }
 
 function phaseLine(run: TerraformRun, style: Style): string {
   const { phase = 'pending', message } = run.status ?? {};
-  const words = phaseOf(run);
-  const told = message === undefined ? '' : `: ${oneLine(message)}`;
+  const text = formatTfRunPhase(run);
+  const suffix = message === undefined ? '' : `: ${oneLine(message)}`;
   switch (phase) {
     case 'success':
     case 'planned_and_finished':
     case 'applied':
-      return `${style.sign('Succeeded')} ${style.good(words)}${told}`;
+      return `${style.sign('Succeeded')} ${style.good(text)}${suffix}`;
     case 'failed':
     case 'apply_unknown':
-      return `${style.sign('Failed')} ${style.bad(words)}${told}`;
+      return `${style.sign('Failed')} ${style.bad(text)}${suffix}`;
     case 'cancelled':
-      return `${style.sign('Cancelled')} ${style.dim(words)}${told}`;
+      return `${style.sign('Cancelled')} ${style.dim(text)}${suffix}`;
     default:
-      return `${style.sign('Running')} ${words}${told}`;
+      return `${style.sign('Running')} ${text}${suffix}`;
   }
 }
 
@@ -54,9 +55,9 @@ function taskLines(before: TerraformRun | undefined, after: TerraformRun, style:
   return (after.status?.taskResults ?? [])
     .filter((result) => !known.has(keyOf(result)))
     .map(({ stage, name, enforcementLevel, status, message }) => {
-      const isBad = ['failed', 'error', 'timeout', 'unreachable'].includes(status);
-      const words = `${status}${message === undefined ? '' : `: ${oneLine(message)}`}`;
-      return `  task ${name} (${enforcementLevel}, ${stage}) ${isBad ? style.bad(words) : words}`;
+      const isFailure = ['failed', 'error', 'timeout', 'unreachable'].includes(status);
+      const text = `${status}${message === undefined ? '' : `: ${oneLine(message)}`}`;
+      return `  task ${name} (${enforcementLevel}, ${stage}) ${isFailure ? style.bad(text) : text}`;
     });
 }
 
@@ -73,9 +74,9 @@ function resourceLines(before: TerraformRun | undefined, after: TerraformRun, st
         applyStatus !== 'pending' && known.get(resourceAddress) !== applyStatus,
     )
     .map(({ resourceAddress, action, applyStatus }) => {
-      const words = `${action} ${applyStatus}`;
-      const isBad = applyStatus === 'failed' || applyStatus === 'unknown';
-      return `  ${oneLine(resourceAddress)} ${isBad ? style.bad(words) : words}`;
+      const text = `${action} ${applyStatus}`;
+      const isFailure = applyStatus === 'failed' || applyStatus === 'unknown';
+      return `  ${oneLine(resourceAddress)} ${isFailure ? style.bad(text) : text}`;
     });
 }
 
@@ -90,8 +91,8 @@ function triggerLines(before: TerraformRun | undefined, after: TerraformRun): st
 }
 
 /** Describes what a run is blocked on, if it cannot continue until a user or another component acts. */
-export function waitingOf(run: TerraformRun): string | undefined {
-  const progressing = conditionOf(run, 'Progressing');
+export function formatWaitReason(run: TerraformRun): string | undefined {
+  const progressing = findTfCondition(run, 'Progressing');
   if (progressing?.status !== 'False' || run.status?.completionTime !== undefined) return undefined;
   return `${progressing.reason}: ${oneLine(progressing.message)}`;
 }

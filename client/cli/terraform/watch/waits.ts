@@ -1,8 +1,8 @@
 /** Determines whether a run needs user action and which commands would unblock it. */
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
-import { conditionOf, hasEnded, SHOWN_DIGITS } from '../plan-summary.js';
+import { findTfCondition, hasTfRunEnded, SHORT_DIGEST_LENGTH } from '../plan-summary.js';
 
-export interface PersonWait {
+export interface RequiredUserAction {
   /** A short description of why the run is waiting. */
   what: string;
   /** Commands that unblock the run, without the CLI's name. */
@@ -10,16 +10,16 @@ export interface PersonWait {
 }
 
 /** Returns undefined if the run can continue without the user or has finished. */
-export function personWaitOf(run: TerraformRun): PersonWait | undefined {
+export function findRequiredUserAction(run: TerraformRun): RequiredUserAction | undefined {
   const { metadata, spec } = run;
   const { name } = metadata;
-  const progressing = conditionOf(run, 'Progressing');
-  if (hasEnded(run) || progressing?.status !== 'False') return undefined;
+  const progressing = findTfCondition(run, 'Progressing');
+  if (hasTfRunEnded(run) || progressing?.status !== 'False') return undefined;
   switch (progressing.reason) {
     case 'ApprovalRequired':
-      return approvalOf(run);
+      return buildApprovalAction(run);
     case 'RunTaskFailed': {
-      const task = failedTaskOf(run) ?? 'TASK';
+      const task = findFailedTask(run) ?? 'TASK';
       return {
         what: `task ${task} did not pass`,
         next: [`tf override ${name} ${task} --comment "why it may continue"`, `tf cancel ${name}`],
@@ -52,8 +52,8 @@ export function personWaitOf(run: TerraformRun): PersonWait | undefined {
   }
 }
 
-function approvalOf({ metadata, status }: TerraformRun): PersonWait {
-  const digest = status?.planDigest?.slice(0, SHOWN_DIGITS);
+function buildApprovalAction({ metadata, status }: TerraformRun): RequiredUserAction {
+  const digest = status?.planDigest?.slice(0, SHORT_DIGEST_LENGTH);
   const acks = (status?.acknowledge ?? []).map(({ word }) => word);
   return {
     what: 'its plan needs approval',
@@ -65,9 +65,10 @@ function approvalOf({ metadata, status }: TerraformRun): PersonWait {
 }
 
 /** Returns the name of a mandatory task that did not pass. */
-function failedTaskOf({ status }: TerraformRun): string | undefined {
-  const bad = ['failed', 'error', 'timeout', 'unreachable'];
+function findFailedTask({ status }: TerraformRun): string | undefined {
+  const failureStatuses = ['failed', 'error', 'timeout', 'unreachable'];
   return status?.taskResults?.find(
-    ({ enforcementLevel, status: result }) => enforcementLevel === 'mandatory' && bad.includes(result),
+    ({ enforcementLevel, status: result }) =>
+      enforcementLevel === 'mandatory' && failureStatuses.includes(result),
   )?.name;
 }

@@ -8,9 +8,9 @@ import { onInterrupt } from '../../core/interrupt.js';
 import { printValue, withoutManagedFields } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { RUN_TYPE } from '../objects.js';
-import { hasEnded } from '../plan-summary.js';
+import { hasTfRunEnded } from '../plan-summary.js';
 import { transitionLines } from './transitions.js';
-import { personWaitOf } from './waits.js';
+import { findRequiredUserAction } from './waits.js';
 
 export interface WatchOptions {
   output?: OutputFormat;
@@ -19,14 +19,14 @@ export interface WatchOptions {
 }
 
 /** How long to keep watching a run that needs user action, in case it is about to continue on its own. */
-const SETTLE_MS = 1500;
+const USER_ACTION_GRACE_MS = 1500;
 
 /**
  * Prints a line for every change to a run until it finishes or needs user action. Ctrl-C does not affect the run.
  *
  * @returns 0 if the run succeeded, 1 if it failed, 2 if it was canceled, 5 if it needs user action, 130 after Ctrl-C
  */
-export async function watchRun(
+export async function watchTfRun(
   context: CommandContext,
   kube: KubeClient,
   key: { namespace: string; name: string; uid?: string },
@@ -52,34 +52,36 @@ export async function watchRun(
         else terminal.note(line);
       }
       last = event.object;
-      if (hasEnded(last)) break;
+      if (hasTfRunEnded(last)) break;
       clearTimeout(timer);
-      if (!throughWaits && personWaitOf(last) !== undefined)
-        timer = setTimeout(() => stop.abort(), SETTLE_MS);
+      if (!throughWaits && findRequiredUserAction(last) !== undefined)
+        timer = setTimeout(() => stop.abort(), USER_ACTION_GRACE_MS);
     }
   } finally {
     clearTimeout(timer);
     interrupt.dispose();
   }
   if (interrupt.interrupted() || last === undefined) {
-    terminal.note(`detached; the run continues. To watch it again: ${context.say(`tf watch ${key.name}`)}`);
+    terminal.note(
+      `detached; the run continues. To watch it again: ${context.formatCommand(`tf watch ${key.name}`)}`,
+    );
     return EXIT.interrupted;
   }
   if (output !== undefined) await printValue(terminal, withoutManagedFields(last), output);
-  return tellEnd(context, last);
+  return reportOutcome(context, last);
 }
 
-function tellEnd(context: CommandContext, run: TerraformRun): number {
-  const wait = personWaitOf(run);
+function reportOutcome(context: CommandContext, run: TerraformRun): number {
+  const wait = findRequiredUserAction(run);
   if (wait !== undefined) {
     context.terminal.note(`the run needs user action: ${wait.what}`);
-    for (const next of wait.next) context.terminal.note(`next: ${context.say(next)}`);
+    for (const next of wait.next) context.terminal.note(`next: ${context.formatCommand(next)}`);
     return EXIT.waits;
   }
   const { phase } = run.status ?? {};
   if (phase === 'apply_unknown')
     context.terminal.note(
-      `to list the resources in doubt: ${context.say(`tf describe ${run.metadata.name}`)}`,
+      `to list the resources in doubt: ${context.formatCommand(`tf describe ${run.metadata.name}`)}`,
     );
   return exitCodeOf(phase);
 }

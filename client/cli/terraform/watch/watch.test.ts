@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { createStyle } from '../../core/render/style.js';
 import { conditionIs, DIGEST, runOf } from '../testing/objects.js';
 import { transitionLines } from './transitions.js';
-import { personWaitOf } from './waits.js';
+import { findRequiredUserAction } from './waits.js';
 
 const style = createStyle({ color: false, unicode: true });
 const task = (status: 'running' | 'failed') =>
@@ -79,7 +79,7 @@ describe('a run waits for a user', () => {
       'tf override network-1 cost',
     ],
   ])('%s', (_, run, next) => {
-    expect(personWaitOf(run)?.next[0]).toContain(next);
+    expect(findRequiredUserAction(run)?.next[0]).toContain(next);
   });
 
   it.each([
@@ -104,6 +104,6 @@ describe('a run waits for a user', () => {
       }),
     ],
   ])('but not when %s', (_, run) => {
-    expect(personWaitOf(run)).toBeUndefined();
+    expect(findRequiredUserAction(run)).toBeUndefined();
   });
 });

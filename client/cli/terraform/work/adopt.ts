@@ -3,14 +3,14 @@ import { TERRAFORM_GROUP } from '../../../../api/terraform/kind-names.js';
 import type { SlotView } from '../../../../api/terraform/run-pin.js';
 import { CliError } from '../../core/cli-error.js';
 import type { Cluster } from '../../core/cluster.js';
-import { confirmIntent } from '../../core/confirm.js';
+import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
-import { getTf, tfKey, tfNameOf } from '../objects.js';
-import { openServer, type ServerOptions } from '../server/access.js';
-import { openDesk } from '../server/ask.js';
-import { createStateDesk } from '../state/state-desk.js';
+import { getTf, tfKey, parseTfName } from '../objects.js';
+import { resolveServerAccess, type ServerOptions } from '../server/access.js';
+import { createTfServerClient } from '../server/ask.js';
+import { createWorkspaceStateClient } from '../state/state-desk.js';
 
 /** Options of `drover tf adopt`. */
 export interface AdoptOptions extends ServerOptions {
@@ -22,16 +22,20 @@ export interface AdoptOptions extends ServerOptions {
 const UID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 /** Copies the latest state of a former workspace, byte for byte, into a workspace that has no state (T9.6). */
-export async function adopt(context: CommandContext, text: string, options: AdoptOptions): Promise<number> {
-  const { name } = tfNameOf(text, ['Workspace']);
+export async function adoptWorkspaceState(
+  context: CommandContext,
+  text: string,
+  options: AdoptOptions,
+): Promise<number> {
+  const { name } = parseTfName(text, ['Workspace']);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const workspace = await getTf({ kube, namespace, say: context.say }, 'Workspace', name);
-  const desk = openDesk(await openServer(context, cluster, options));
+  const workspace = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'Workspace', name);
+  const client = createTfServerClient(await resolveServerAccess(context, cluster, options));
   try {
-    const own = createStateDesk(desk, workspace.metadata.uid ?? '');
-    const from = sourceOf(name, await own.slot(), options);
-    const former = createStateDesk(desk, from);
+    const own = createWorkspaceStateClient(client, workspace.metadata.uid ?? '');
+    const from = resolveSourceUid(name, await own.slot(), options);
+    const former = createWorkspaceStateClient(client, from);
     const { state, held } = await former.slot();
     if (held !== undefined && held.kind !== 'recovery' && options.force !== true)
       throw new CliError(
@@ -42,9 +46,11 @@ export async function adopt(context: CommandContext, text: string, options: Adop
       );
     if (state === undefined)
       throw new CliError(`former workspace ${from} has no state`, {
-        hints: [`start without one: ${context.say(`tf resolve ${name} --reason "what was found"`)}`],
+        hints: [
+          `start without one: ${context.formatCommand(`tf resolve ${name} --reason "what was found"`)}`,
+        ],
       });
-    await confirmIntent(
+    await confirmAction(
       context.terminal,
       {
         question: `Adopt this state into workspace ${name}?`,
@@ -71,16 +77,16 @@ export async function adopt(context: CommandContext, text: string, options: Adop
       options.yes === true,
     );
     const bytes = await former.read(state.version);
-    await own.locked('adopt', (lock) => own.store(lock, bytes));
+    await own.withLock('adopt', (lock) => own.store(lock, bytes));
     context.terminal.note(`workspace ${namespace}/${name} adopted the state of ${from}`);
-    await announce(cluster, name, from);
+    await recordAdoption(cluster, name, from);
     return EXIT.ok;
   } finally {
-    await desk.close();
+    await client.close();
   }
 }
 
-function sourceOf(
+function resolveSourceUid(
   name: string,
   { state, former, held }: SlotView,
   { from = former?.uid }: AdoptOptions,
@@ -102,7 +108,7 @@ function sourceOf(
 }
 
 /** Records who adopted the state and unblocks waiting runs immediately instead of at the workspace's next reconcile. */
-async function announce({ kube, namespace }: Cluster, name: string, from: string): Promise<void> {
+async function recordAdoption({ kube, namespace }: Cluster, name: string, from: string): Promise<void> {
   await kube.patch(
     tfKey('Workspace', namespace, name),
     { metadata: { annotations: { [`${TERRAFORM_GROUP}/resolve`]: `adopted the state of ${from}` } } },

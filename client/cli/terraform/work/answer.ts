@@ -3,13 +3,13 @@ import { CliError, usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
-import { getTf, tfNameOf } from '../objects.js';
-import { hasEnded, phaseOf, planSummaryOf } from '../plan-summary.js';
-import { confirmRequest } from '../request.js';
-import { watchRun } from '../watch/watch-run.js';
+import { getTf, parseTfName } from '../objects.js';
+import { hasTfRunEnded, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
+import { confirmAndSubmitTfRequest } from '../request.js';
+import { watchTfRun } from '../watch/watch-run.js';
 
 /** Options of `drover tf approve` and `drover tf reject`. */
-export interface AnswerOptions {
+export interface ReviewOptions {
   digest?: string;
   comment?: string;
   ack?: string;
@@ -21,22 +21,22 @@ export interface AnswerOptions {
 const MAX_SHOWN = 20;
 
 /** Approves or rejects the plan of a run. */
-export async function give(
+export async function reviewTfPlan(
   context: CommandContext,
   answer: 'approve' | 'reject',
   text: string,
-  options: AnswerOptions,
+  options: ReviewOptions,
 ): Promise<number> {
   if (options.digest !== undefined && !/^[0-9a-f]{12,64}$/.test(options.digest))
     throw usageError(
       `--digest ${options.digest}: expected at least the first 12 digits of a digest, in lower case`,
     );
-  const { name } = tfNameOf(text, ['TerraformRun']);
+  const { name } = parseTfName(text, ['TerraformRun']);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const run = await getTf({ kube, namespace, say: context.say }, 'TerraformRun', name);
-  const digest = digestOf(context, run, options.digest);
-  await confirmRequest(
+  const run = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'TerraformRun', name);
+  const digest = requirePendingDigest(context, run, options.digest);
+  await confirmAndSubmitTfRequest(
     context,
     cluster,
     {
@@ -58,63 +58,67 @@ export async function give(
           ['workspace', run.spec.workspaceRef.name],
           [
             'run',
-            `${name}, ${phaseOf(run)}, requested by ${oneLine(run.status?.requester ?? 'an unknown user')}`,
+            `${name}, ${formatTfRunPhase(run)}, requested by ${oneLine(run.status?.requester ?? 'an unknown user')}`,
           ],
-          ['plan', planSummaryOf(run.status) ?? 'none'],
-          ...changesShown(run).map((line) => ['', line] as const),
-          ['approved by', approvalsOf(run)],
+          ['plan', formatPlanSummary(run.status) ?? 'none'],
+          ...formatResourceChanges(run).map((line) => ['', line] as const),
+          ['approved by', formatApprovers(run)],
         ],
-        warnings: warningsOf(run, answer),
+        warnings: buildWarnings(run, answer),
       },
       yes: options.yes === true,
     },
   );
   if (options.watch === true) {
     const { uid } = run.metadata;
-    return watchRun(context, kube, { namespace, name, ...(uid !== undefined && { uid }) }, {});
+    return watchTfRun(context, kube, { namespace, name, ...(uid !== undefined && { uid }) }, {});
   }
-  context.terminal.note(`next: ${context.say(`tf watch ${name}`)}`);
+  context.terminal.note(`next: ${context.formatCommand(`tf watch ${name}`)}`);
   return EXIT.ok;
 }
 
 /** Returns the digest of the pending plan. @throws CliError if no plan is pending or its digest differs */
-function digestOf(context: CommandContext, run: TerraformRun, wanted: string | undefined): string {
+function requirePendingDigest(
+  context: CommandContext,
+  run: TerraformRun,
+  wanted: string | undefined,
+): string {
   const { name } = run.metadata;
   const { phase, planDigest } = run.status ?? {};
-  if (hasEnded(run))
+  if (hasTfRunEnded(run))
     throw new CliError(
-      `run "${name}" has already finished (${phaseOf(run)}); there is nothing to approve or reject`,
+      `run "${name}" has already finished (${formatTfRunPhase(run)}); there is nothing to approve or reject`,
     );
   if (phase !== 'apply_pending' || planDigest === undefined)
-    throw new CliError(`run "${name}" has no plan waiting for approval yet (${phaseOf(run)})`, {
-      hints: [`watch it: ${context.say(`tf watch ${name}`)}`],
+    throw new CliError(`run "${name}" has no plan waiting for approval yet (${formatTfRunPhase(run)})`, {
+      hints: [`watch it: ${context.formatCommand(`tf watch ${name}`)}`],
     });
   if (wanted !== undefined && !planDigest.startsWith(wanted))
     throw new CliError(
       `the plan of run "${name}" has digest ${planDigest.slice(0, wanted.length)}, not ${wanted}`,
       {
-        hints: [`review it: ${context.say(`tf describe ${name}`)}`],
+        hints: [`review it: ${context.formatCommand(`tf describe ${name}`)}`],
       },
     );
   return planDigest;
 }
 
-function changesShown({ status }: TerraformRun): string[] {
+function formatResourceChanges({ status }: TerraformRun): string[] {
   const all = status?.resources ?? [];
-  const left = all.length - MAX_SHOWN + (status?.resourcesLeftOut ?? 0);
+  const omitted = all.length - MAX_SHOWN + (status?.resourcesLeftOut ?? 0);
   return [
     ...all.slice(0, MAX_SHOWN).map(({ action, resourceAddress }) => `${action} ${oneLine(resourceAddress)}`),
-    ...(left > 0 ? [`and ${left} more`] : []),
+    ...(omitted > 0 ? [`and ${omitted} more`] : []),
   ];
 }
 
-const approvalsOf = ({ status }: TerraformRun): string =>
+const formatApprovers = ({ status }: TerraformRun): string =>
   (status?.answers ?? [])
     .filter(({ answer }) => answer === 'approve')
     .map(({ user }) => oneLine(user))
     .join(', ') || 'none';
 
-function warningsOf({ status }: TerraformRun, answer: 'approve' | 'reject'): string[] {
+function buildWarnings({ status }: TerraformRun, answer: 'approve' | 'reject'): string[] {
   if (answer === 'reject') return [];
   const destroys = status?.changesDestroy ?? 0;
   return [

@@ -1,4 +1,4 @@
-import { buildOpenTofu, describeEngine, withBuiltEngine } from '../../../../local/index.js';
+import { buildOpenTofu, describeEngine, withCachedEngines } from '../../../../local/index.js';
 import { fileDigest, findEngines } from '../../../../components/terraform/shared/engines.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -12,7 +12,7 @@ export async function listEngines(
   format: OutputFormat | undefined,
 ): Promise<number> {
   const { terminal, environment } = context;
-  const { engines } = await findEngines(await withBuiltEngine(environment.env));
+  const { engines } = await findEngines(await withCachedEngines(environment.env));
   if (format !== undefined) {
     const withDigests = await Promise.all(
       engines.map(async (engine) => ({ ...engine, digest: await fileDigest(engine.path) })),

@@ -1,14 +1,14 @@
 import { TERRAFORM_KINDS } from '../../../../api/terraform/kinds.js';
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { rowsOfAny } from '../../core/any-kind.js';
+import { buildObjectTable } from '../../core/any-kind.js';
 import { usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { asList, printValue, withoutManagedFields } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
-import { table } from '../../core/render/table.js';
-import { listTf, tfKindOf, type TfKind } from '../objects.js';
+import { renderTextTable } from '../../core/render/table.js';
+import { listTf, parseTfKind, type TfKind } from '../objects.js';
 
 /** Options of `drover tf get`. */
 export interface GetOptions {
@@ -18,7 +18,7 @@ export interface GetOptions {
 }
 
 /** Short aliases for the kind names. */
-const SHORT: Readonly<Record<string, TfKind>> = {
+const KIND_ALIASES: Readonly<Record<string, TfKind>> = {
   task: 'RunTask',
   tasks: 'RunTask',
   trigger: 'RunTrigger',
@@ -28,19 +28,19 @@ const SHORT: Readonly<Record<string, TfKind>> = {
 };
 
 /** Lists objects of one kind, or workspaces and runs. */
-export async function get(
+export async function listTfObjects(
   context: CommandContext,
-  word: string | undefined,
+  kindName: string | undefined,
   options: GetOptions,
 ): Promise<number> {
-  const kinds = kindsOf(word, options);
+  const kinds = resolveKinds(kindName, options);
   const cluster = await context.openCluster();
   const namespace = options.allNamespaces === true ? undefined : cluster.namespace;
   const groups = await Promise.all(
     kinds.map(async (kind) => ({
       kind,
       objects: ((await listTf(cluster.kube, kind, namespace)) as unknown as KubeObject[]).filter((object) =>
-        isOf(object, options.workspace),
+        matchesWorkspace(object, options.workspace),
       ),
     })),
   );
@@ -59,21 +59,22 @@ export async function get(
   }
   shown.forEach(({ kind, objects }, index) => {
     if (index > 0) terminal.out('');
-    const { header, rows } = rowsOfAny(descriptorOf(kind), objects, {
+    const { header, rows } = buildObjectTable(descriptorOf(kind), objects, {
       now: context.now(),
       withNamespace: namespace === undefined,
     });
-    for (const line of table(header, rows)) terminal.out(line);
+    for (const line of renderTextTable(header, rows)) terminal.out(line);
   });
   return EXIT.ok;
 }
 
-function kindsOf(word: string | undefined, { workspace }: GetOptions): TfKind[] {
-  if (word === undefined) return workspace === undefined ? ['Workspace', 'TerraformRun'] : ['TerraformRun'];
-  const kind = SHORT[word] ?? tfKindOf(word);
+function resolveKinds(kindName: string | undefined, { workspace }: GetOptions): TfKind[] {
+  if (kindName === undefined)
+    return workspace === undefined ? ['Workspace', 'TerraformRun'] : ['TerraformRun'];
+  const kind = KIND_ALIASES[kindName] ?? parseTfKind(kindName);
   if (kind === undefined)
     throw usageError(
-      `unknown kind "${word}"; expected workspaces, runs, tasks, triggers or targets`,
+      `unknown kind "${kindName}"; expected workspaces, runs, tasks, triggers or targets`,
       'to show one object: tf describe NAME',
     );
   if (workspace !== undefined && kind !== 'TerraformRun')
@@ -81,7 +82,7 @@ function kindsOf(word: string | undefined, { workspace }: GetOptions): TfKind[] 
   return [kind];
 }
 
-const isOf = ({ spec }: KubeObject, workspace: string | undefined): boolean =>
+const matchesWorkspace = ({ spec }: KubeObject, workspace: string | undefined): boolean =>
   workspace === undefined ||
   (spec as { workspaceRef?: { name?: string } } | undefined)?.workspaceRef?.name === workspace;
 

@@ -8,10 +8,10 @@ import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { oneLine } from '../../core/render/text.js';
-import { readFolder } from '../config-folder.js';
-import { readAnswers, type Answer } from '../import/answers.js';
+import { readConfigurationDir } from '../config-folder.js';
+import { parseResponseFile, type ResponseObject } from '../import/answers.js';
 import type { ImportFinding } from '../import/conversion.js';
-import { convertAnswers, type Converted } from '../import/convert.js';
+import { convertResponses, type ImportResult } from '../import/convert.js';
 
 /** Options of `drover tf import`. */
 export interface ImportOptions {
@@ -23,47 +23,51 @@ export interface ImportOptions {
 }
 
 /** Converts saved API responses. Exits with 1 if required input is missing. */
-export async function importAnswers(
+export async function importTfResponses(
   context: CommandContext,
   paths: readonly string[],
   options: ImportOptions,
 ): Promise<number> {
-  const { answers, unreadable } = await readAll(paths);
-  const converted = convertAnswers(answers, {
+  const { answers, unreadable } = await readResponses(paths);
+  const converted = convertResponses(answers, {
     namespace: context.options.namespace ?? 'default',
     configurations: await readConfigurations(options.configurations),
     ...(options.serviceAccount !== undefined && { serviceAccount: options.serviceAccount }),
     ...(options.jobImage !== undefined && { jobImage: options.jobImage }),
   });
-  const written = options.to === undefined ? [] : await write(options.to, converted);
+  const written = options.to === undefined ? [] : await writeImportFiles(options.to, converted);
   const findings = [...unreadable, ...converted.findings];
-  if (options.output === undefined) tell(context, { ...converted, findings }, written);
+  if (options.output === undefined) printReport(context, { ...converted, findings }, written);
   else {
     const { objects, states } = converted;
-    const states_ = states.map(({ workspace, version, bytes }) => ({
+    const stateSummaries = states.map(({ workspace, version, bytes }) => ({
       workspace,
       version,
       bytes: bytes.length,
     }));
-    await printValue(context.terminal, { objects, states: states_, findings, written }, options.output);
+    await printValue(
+      context.terminal,
+      { objects, states: stateSummaries, findings, written },
+      options.output,
+    );
   }
   return findings.some(({ effect }) => effect === 'missing') ? EXIT.invalid : EXIT.ok;
 }
 
-async function readAll(
+async function readResponses(
   paths: readonly string[],
-): Promise<{ answers: Answer[]; unreadable: ImportFinding[] }> {
-  const answers: Answer[] = [];
+): Promise<{ answers: ResponseObject[]; unreadable: ImportFinding[] }> {
+  const answers: ResponseObject[] = [];
   const unreadable: ImportFinding[] = [];
-  for (const file of (await Promise.all(paths.map(filesOf))).flat()) {
-    const found = readAnswers({ file, bytes: await readFile(file) });
+  for (const file of (await Promise.all(paths.map(listInputFiles))).flat()) {
+    const found = parseResponseFile({ file, bytes: await readFile(file) });
     if (found === undefined) unreadable.push({ effect: 'missing', about: file, message: 'not valid JSON' });
     else answers.push(...found);
   }
   return { answers, unreadable };
 }
 
-async function filesOf(path: string): Promise<string[]> {
+async function listInputFiles(path: string): Promise<string[]> {
   try {
     if (!(await stat(path)).isDirectory()) return [path];
     const entries = await readdir(path, { recursive: true, withFileTypes: true });
@@ -85,12 +89,14 @@ async function readConfigurations(folder: string | undefined): Promise<Map<strin
   });
   const folders = entries.filter((entry) => entry.isDirectory());
   return new Map(
-    await Promise.all(folders.map(async ({ name }) => [name, await readFolder(join(folder, name))] as const)),
+    await Promise.all(
+      folders.map(async ({ name }) => [name, await readConfigurationDir(join(folder, name))] as const),
+    ),
   );
 }
 
 /** Writes one file per object and per state version. @returns the paths of the files */
-async function write(folder: string, { objects, states }: Converted): Promise<string[]> {
+async function writeImportFiles(folder: string, { objects, states }: ImportResult): Promise<string[]> {
   const written: string[] = [];
   const put = async (file: string, content: string | Buffer): Promise<void> => {
     await mkdir(dirname(file), { recursive: true });
@@ -114,9 +120,9 @@ async function write(folder: string, { objects, states }: Converted): Promise<st
   return written;
 }
 
-function tell(
-  { terminal, say }: CommandContext,
-  { objects, states, findings }: Converted,
+function printReport(
+  { terminal, formatCommand }: CommandContext,
+  { objects, states, findings }: ImportResult,
   written: readonly string[],
 ): void {
   const { outStyle: style } = terminal;
@@ -133,6 +139,6 @@ function tell(
   terminal.note(
     'next: kubectl apply -f the directory; then, for each workspace, push its latest state, review a plan and remove planOnly:',
   );
-  terminal.note(`  ${say('tf state push WORKSPACE --file FOLDER/states/WORKSPACE/N.tfstate')}`);
-  terminal.note(`  ${say('tf plan WORKSPACE')}`);
+  terminal.note(`  ${formatCommand('tf state push WORKSPACE --file FOLDER/states/WORKSPACE/N.tfstate')}`);
+  terminal.note(`  ${formatCommand('tf plan WORKSPACE')}`);
 }

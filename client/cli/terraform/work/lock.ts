@@ -1,12 +1,12 @@
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
 import { CliError } from '../../core/cli-error.js';
-import { confirmIntent } from '../../core/confirm.js';
+import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
-import { getTf, tfKey, tfNameOf } from '../objects.js';
-import { confirmRequest } from '../request.js';
+import { getTf, tfKey, parseTfName } from '../objects.js';
+import { confirmAndSubmitTfRequest } from '../request.js';
 
 /** Options of `drover tf lock`, `unlock` and `resolve`. */
 export interface LockOptions {
@@ -14,30 +14,30 @@ export interface LockOptions {
   yes?: boolean;
 }
 
-export async function setLock(
+export async function setWorkspaceLock(
   context: CommandContext,
   locked: boolean,
   text: string,
   options: LockOptions,
 ): Promise<number> {
-  const { name } = tfNameOf(text, ['Workspace']);
+  const { name } = parseTfName(text, ['Workspace']);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const workspace = await getTf({ kube, namespace, say: context.say }, 'Workspace', name);
+  const workspace = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'Workspace', name);
   if ((workspace.spec.locked === true) === locked)
     throw new CliError(`workspace "${name}" is ${locked ? 'already locked' : 'not locked'}`, {
       hints:
         !locked && workspace.status?.lock?.kind === 'user'
-          ? [`to remove a state lock held by an engine: ${context.say(`tf state unlock ${name}`)}`]
+          ? [`to remove a state lock held by an engine: ${context.formatCommand(`tf state unlock ${name}`)}`]
           : [],
     });
-  await confirmIntent(
+  await confirmAction(
     context.terminal,
     {
       question: `${locked ? 'Lock' : 'Unlock'} workspace ${name}?`,
       facts: [
         ['cluster', `${cluster.context} (${kube.server})`],
-        ...factsOf(workspace, namespace),
+        ...buildFacts(workspace, namespace),
         ...(options.reason === undefined ? [] : [['reason', options.reason] as const]),
       ],
     },
@@ -53,13 +53,17 @@ export async function setLock(
 }
 
 /** Marks an apply with an unknown outcome as settled. */
-export async function resolve(context: CommandContext, text: string, options: LockOptions): Promise<number> {
-  const { name } = tfNameOf(text, ['Workspace']);
+export async function resolveWorkspace(
+  context: CommandContext,
+  text: string,
+  options: LockOptions,
+): Promise<number> {
+  const { name } = parseTfName(text, ['Workspace']);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const workspace = await getTf({ kube, namespace, say: context.say }, 'Workspace', name);
-  const doubts = workspace.status?.inDoubt ?? [];
-  await confirmRequest(
+  const workspace = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'Workspace', name);
+  const inDoubt = workspace.status?.inDoubt ?? [];
+  await confirmAndSubmitTfRequest(
     context,
     cluster,
     { kind: 'Workspace', name, verb: 'resolve', text: oneLine(options.reason ?? '') },
@@ -67,12 +71,12 @@ export async function resolve(context: CommandContext, text: string, options: Lo
       intent: {
         question: `Mark workspace ${name} as settled?`,
         facts: [
-          ...factsOf(workspace, namespace),
-          ...doubts.map(({ address, action }) => ['in doubt', `${action} ${oneLine(address)}`] as const),
+          ...buildFacts(workspace, namespace),
+          ...inDoubt.map(({ address, action }) => ['in doubt', `${action} ${oneLine(address)}`] as const),
           ['reason', options.reason ?? ''],
         ],
         warnings:
-          doubts.length === 0
+          inDoubt.length === 0
             ? []
             : [
                 'resources in doubt that are not in the state will be created again by the next apply, or orphaned',
@@ -84,7 +88,7 @@ export async function resolve(context: CommandContext, text: string, options: Lo
   return EXIT.ok;
 }
 
-function factsOf({ metadata, status }: Workspace, namespace: string): (readonly [string, string])[] {
+function buildFacts({ metadata, status }: Workspace, namespace: string): (readonly [string, string])[] {
   const { state, lock, stateVersion } = status ?? {};
   return [
     ['namespace', namespace],

@@ -2,9 +2,9 @@ import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
-import { getTf, tfNameOf } from '../objects.js';
-import { hasEnded, phaseOf, planSummaryOf } from '../plan-summary.js';
-import { confirmRequest } from '../request.js';
+import { getTf, parseTfName } from '../objects.js';
+import { hasTfRunEnded, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
+import { confirmAndSubmitTfRequest } from '../request.js';
 
 /** Options of `drover tf override`. */
 export interface OverrideOptions {
@@ -13,17 +13,17 @@ export interface OverrideOptions {
 }
 
 /** Lets a run continue even though a task did not pass. */
-export async function override(
+export async function overrideRunTask(
   context: CommandContext,
   text: string,
   task: string,
   options: OverrideOptions,
 ): Promise<number> {
-  const { name } = tfNameOf(text, ['TerraformRun']);
+  const { name } = parseTfName(text, ['TerraformRun']);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const run = await getTf({ kube, namespace, say: context.say }, 'TerraformRun', name);
-  if (hasEnded(run)) throw new CliError(`run "${name}" has already finished (${phaseOf(run)})`);
+  const run = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'TerraformRun', name);
+  if (hasTfRunEnded(run)) throw new CliError(`run "${name}" has already finished (${formatTfRunPhase(run)})`);
   const results = run.status?.taskResults ?? [];
   const result = results.find((each) => each.name === task);
   if (result === undefined) {
@@ -35,7 +35,7 @@ export async function override(
       ],
     });
   }
-  await confirmRequest(
+  await confirmAndSubmitTfRequest(
     context,
     cluster,
     { kind: 'TerraformRun', name, verb: 'override', text: `${task} ${oneLine(options.comment)}` },
@@ -45,8 +45,8 @@ export async function override(
         facts: [
           ['namespace', namespace],
           ['workspace', run.spec.workspaceRef.name],
-          ['run', `${name}, ${phaseOf(run)}`],
-          ['plan', planSummaryOf(run.status) ?? 'none yet'],
+          ['run', `${name}, ${formatTfRunPhase(run)}`],
+          ['plan', formatPlanSummary(run.status) ?? 'none yet'],
           ['task', `${task}, ${result.enforcementLevel}, ${result.stage}: ${result.status}`],
           ['message', oneLine(result.message ?? 'none')],
           ['comment', options.comment],
@@ -55,6 +55,6 @@ export async function override(
       yes: options.yes === true,
     },
   );
-  context.terminal.note(`next: ${context.say(`tf watch ${name}`)}`);
+  context.terminal.note(`next: ${context.formatCommand(`tf watch ${name}`)}`);
   return EXIT.ok;
 }

@@ -4,17 +4,17 @@ import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { usageError } from '../../core/cli-error.js';
 import type { Cluster } from '../../core/cluster.js';
-import { confirmIntent } from '../../core/confirm.js';
+import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { printValue, withoutManagedFields } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { oneLine } from '../../core/render/text.js';
-import { readFolder } from '../config-folder.js';
-import { getTf, RUN_TYPE, tfNameOf } from '../objects.js';
-import { typeOf } from '../plan-summary.js';
-import { newRunName } from '../run-name.js';
-import { watchRun } from '../watch/watch-run.js';
+import { readConfigurationDir } from '../config-folder.js';
+import { getTf, RUN_TYPE, parseTfName } from '../objects.js';
+import { formatTfRunType } from '../plan-summary.js';
+import { generateTfRunName } from '../run-name.js';
+import { watchTfRun } from '../watch/watch-run.js';
 
 /** Options of `drover tf run` and `drover tf plan`. */
 export interface RunOptions {
@@ -34,20 +34,24 @@ export interface RunOptions {
 }
 
 /** Creates a run for a workspace and watches it. */
-export async function run(
+export async function startTfRun(
   context: CommandContext,
-  word: 'run' | 'plan',
+  verb: 'run' | 'plan',
   text: string,
   options: RunOptions,
 ): Promise<number> {
-  const workspaceName = tfNameOf(text, ['Workspace']).name;
-  const spec = await specOf(word, workspaceName, options);
+  const workspaceName = parseTfName(text, ['Workspace']).name;
+  const spec = await buildRunSpec(verb, workspaceName, options);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const workspace = await getTf({ kube, namespace, say: context.say }, 'Workspace', workspaceName);
-  const name = options.name ?? newRunName(workspaceName);
+  const workspace = await getTf(
+    { kube, namespace, formatCommand: context.formatCommand },
+    'Workspace',
+    workspaceName,
+  );
+  const name = options.name ?? generateTfRunName(workspaceName);
   const { terminal } = context;
-  await confirmIntent(terminal, intentOf(cluster, workspace, { name, spec }), options.yes === true);
+  await confirmAction(terminal, buildConfirmation(cluster, workspace, { name, spec }), options.yes === true);
   const object = { ...RUN_TYPE, metadata: { name, namespace }, spec };
   const created = await kube.create<TerraformRun>(object satisfies KubeObject, {
     fieldManager: FIELD_MANAGER,
@@ -56,11 +60,11 @@ export async function run(
   if (!options.watch) {
     if (options.output !== undefined)
       await printValue(terminal, withoutManagedFields(created), options.output);
-    terminal.note(`next: ${context.say(`tf watch ${name}`)}`);
+    terminal.note(`next: ${context.formatCommand(`tf watch ${name}`)}`);
     return EXIT.ok;
   }
   const { uid } = created.metadata;
-  return watchRun(
+  return watchTfRun(
     context,
     kube,
     { namespace, name, ...(uid !== undefined && { uid }) },
@@ -69,8 +73,8 @@ export async function run(
 }
 
 /** @throws CliError if a variable has no value or the directory contains no configuration */
-async function specOf(
-  word: 'run' | 'plan',
+async function buildRunSpec(
+  verb: 'run' | 'plan',
   workspace: string,
   options: RunOptions,
 ): Promise<TerraformRunSpec> {
@@ -82,7 +86,7 @@ async function specOf(
   });
   return {
     workspaceRef: { name: workspace },
-    type: word === 'run' ? 'plan_and_apply' : drift === true ? 'drift_check' : 'plan_only',
+    type: verb === 'run' ? 'plan_and_apply' : drift === true ? 'drift_check' : 'plan_only',
     ...(target !== undefined && { targets: target }),
     ...(replace !== undefined && { replace }),
     ...(destroy === true && { isDestroy: true }),
@@ -90,18 +94,19 @@ async function specOf(
     ...(description !== undefined && { description }),
     ...(reconcile === true && { reconcile: true }),
     ...(autoApply === false && { autoApply: false }),
-    ...(files !== undefined && { configuration: { files: await readFolder(files) } }),
+    ...(files !== undefined && { configuration: { files: await readConfigurationDir(files) } }),
   };
 }
 
-function intentOf(
+function buildConfirmation(
   { kube, context, namespace }: Cluster,
   workspace: Workspace,
   { name, spec }: { name: string; spec: TerraformRunSpec },
-): Parameters<typeof confirmIntent>[1] {
-  const { metadata, spec: how, status } = workspace;
+): Parameters<typeof confirmAction>[1] {
+  const { metadata, spec: workspaceSpec, status } = workspace;
   const applies = spec.type === 'plan_and_apply';
-  const byItself = how.autoApply === true && spec.autoApply !== false && spec.reconcile !== true;
+  const appliesAutomatically =
+    workspaceSpec.autoApply === true && spec.autoApply !== false && spec.reconcile !== true;
   const count = status?.stateVersion?.resourceCount;
   const resources = count === undefined ? 'no state yet' : `${count} resources`;
   return {
@@ -111,16 +116,21 @@ function intentOf(
       ['namespace', namespace],
       [
         'workspace',
-        `${metadata.name}, ${how.engine ?? 'terraform'}, ${status?.state ?? 'new'}, ${resources}`,
+        `${metadata.name}, ${workspaceSpec.engine ?? 'terraform'}, ${status?.state ?? 'new'}, ${resources}`,
       ],
-      ['run', `${name}, ${typeOf({ spec })}`],
+      ['run', `${name}, ${formatTfRunType({ spec })}`],
       ...(spec.targets === undefined ? [] : [['targets', spec.targets.join(', ')] as const]),
       ...(spec.replace === undefined ? [] : [['replace', spec.replace.join(', ')] as const]),
       ...(spec.configuration === undefined
         ? []
         : [['files', Object.keys(spec.configuration.files ?? {}).join(', ')] as const]),
       ...(applies
-        ? [['then', byItself ? 'the plan is applied automatically' : 'the plan waits for approval'] as const]
+        ? [
+            [
+              'then',
+              appliesAutomatically ? 'the plan is applied automatically' : 'the plan waits for approval',
+            ] as const,
+          ]
         : []),
     ],
     warnings: [
@@ -130,8 +140,8 @@ function intentOf(
         : [
             `the state is locked by ${status.lock.kind} ${oneLine(status.lock.holder)}; the run will wait for the lock`,
           ]),
-      ...(how.locked === true
-        ? [`the workspace is locked (${how.lockReason ?? 'no reason given'}); the run will wait`]
+      ...(workspaceSpec.locked === true
+        ? [`the workspace is locked (${workspaceSpec.lockReason ?? 'no reason given'}); the run will wait`]
         : []),
       ...(status?.state === 'needs_reconcile' && applies && spec.reconcile !== true
         ? ['this run will wait until an apply with an unknown outcome has been reconciled']

@@ -2,18 +2,18 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { CliError } from '../../core/cli-error.js';
 import type { Cluster } from '../../core/cluster.js';
-import { confirmIntent } from '../../core/confirm.js';
+import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
-import { table } from '../../core/render/table.js';
+import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
-import { getTf, tfNameOf } from '../objects.js';
-import { openServer, type ServerAccess, type ServerOptions } from '../server/access.js';
-import { openDesk } from '../server/ask.js';
-import { createStateDesk, type StateDesk } from '../state/state-desk.js';
+import { getTf, parseTfName } from '../objects.js';
+import { resolveServerAccess, type ServerAccess, type ServerOptions } from '../server/access.js';
+import { createTfServerClient } from '../server/ask.js';
+import { createWorkspaceStateClient, type WorkspaceStateClient } from '../state/state-desk.js';
 import { diffStates, type StateChange } from '../state/state-diff.js';
 
 /** Options of `drover tf state …`. */
@@ -27,41 +27,41 @@ export interface StateOptions extends ServerOptions {
   output?: OutputFormat;
 }
 
-interface Work {
+interface StateCommandContext {
   context: CommandContext;
   cluster: Cluster;
   access: ServerAccess;
   name: string;
-  states: StateDesk;
+  states: WorkspaceStateClient;
   options: StateOptions;
 }
 
-const VERBS = { pull, push, versions, diff, rollback, unlock } as const;
+const SUBCOMMANDS = { pull, push, versions, diff, rollback, unlock } as const;
 const MAX_SHOWN = 20;
 
 /** Runs a `drover tf state` subcommand. */
-export async function state(
+export async function runStateCommand(
   context: CommandContext,
-  verb: keyof typeof VERBS,
+  verb: keyof typeof SUBCOMMANDS,
   text: string,
   options: StateOptions,
 ): Promise<number> {
-  const { name } = tfNameOf(text, ['Workspace']);
+  const { name } = parseTfName(text, ['Workspace']);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const workspace = await getTf({ kube, namespace, say: context.say }, 'Workspace', name);
-  const access = await openServer(context, cluster, options);
-  const desk = openDesk(access);
-  const states = createStateDesk(desk, workspace.metadata.uid ?? '');
+  const workspace = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'Workspace', name);
+  const access = await resolveServerAccess(context, cluster, options);
+  const client = createTfServerClient(access);
+  const states = createWorkspaceStateClient(client, workspace.metadata.uid ?? '');
   try {
-    await VERBS[verb]({ context, cluster, access, name, states, options });
+    await SUBCOMMANDS[verb]({ context, cluster, access, name, states, options });
     return EXIT.ok;
   } finally {
-    await desk.close();
+    await client.close();
   }
 }
 
-async function pull({ context, states, name, options }: Work): Promise<void> {
+async function pull({ context, states, name, options }: StateCommandContext): Promise<void> {
   const bytes = await states.read(options.at);
   if (bytes.length === 0) throw new CliError(`workspace "${name}" has no state`);
   if (options.file === undefined) {
@@ -72,8 +72,8 @@ async function pull({ context, states, name, options }: Work): Promise<void> {
   context.terminal.note(`wrote ${bytes.length} bytes to ${options.file}`);
 }
 
-async function push(work: Work): Promise<void> {
-  const { context, states, options } = work;
+async function push(command: StateCommandContext): Promise<void> {
+  const { context, states, options } = command;
   const file = options.file ?? '';
   const bytes = await readFile(file).catch((error: unknown) => {
     throw new CliError(`cannot read ${file}: ${errorMessage(error)}`, { cause: error });
@@ -81,12 +81,12 @@ async function push(work: Work): Promise<void> {
   const changes = diffStates((await states.read()).toString('utf8'), bytes.toString('utf8'));
   if (changes === undefined)
     throw new CliError(`${file} is not a state file: expected JSON with "version": 4`);
-  await confirm(work, 'Store this state?', [['file', `${file}, ${bytes.length} bytes`]], changes);
-  await states.locked('push', (lock) => states.store(lock, bytes));
+  await confirm(command, 'Store this state?', [['file', `${file}, ${bytes.length} bytes`]], changes);
+  await states.withLock('push', (lock) => states.store(lock, bytes));
   context.terminal.note('stored');
 }
 
-async function versions({ context, states, name, options }: Work): Promise<void> {
+async function versions({ context, states, name, options }: StateCommandContext): Promise<void> {
   const { terminal } = context;
   const all = await states.versions();
   if (options.output !== undefined) {
@@ -104,15 +104,18 @@ async function versions({ context, states, name, options }: Work): Promise<void>
     String(each.resourceCount),
     String(each.sizeBytes),
     age(each.at, context.now()),
-    oneLine(writerOf(each.by)),
+    oneLine(formatWriter(each.by)),
     each.digest.slice(0, 12),
   ]);
-  for (const line of table(['VERSION', 'KIND', 'SERIAL', 'RESOURCES', 'BYTES', 'AGE', 'BY', 'DIGEST'], rows))
+  for (const line of renderTextTable(
+    ['VERSION', 'KIND', 'SERIAL', 'RESOURCES', 'BYTES', 'AGE', 'BY', 'DIGEST'],
+    rows,
+  ))
     terminal.out(line);
 }
 
 /** Formats the writer of a version. The server reports it as an object with the writer's kind and identity. */
-function writerOf(by: unknown): string {
+function formatWriter(by: unknown): string {
   if (typeof by === 'string') return by;
   if (typeof by !== 'object' || by === null) return '';
   return Object.values(by)
@@ -120,7 +123,7 @@ function writerOf(by: unknown): string {
     .join(' ');
 }
 
-async function diff({ context, states, options }: Work): Promise<void> {
+async function diff({ context, states, options }: StateCommandContext): Promise<void> {
   const { terminal } = context;
   const finals = (await states.versions()).filter(({ kind }) => kind === 'final');
   const to = options.to ?? finals[0]?.version;
@@ -137,28 +140,28 @@ async function diff({ context, states, options }: Work): Promise<void> {
     return;
   }
   terminal.note(`from ${from === undefined ? 'no state' : `version ${from}`} to version ${to}`);
-  for (const change of changes) terminal.out(changeLine(change));
+  for (const change of changes) terminal.out(formatChange(change));
   if (changes.length === 0) terminal.note('no differences in resources or outputs');
 }
 
-async function rollback(work: Work): Promise<void> {
-  const { context, states, options } = work;
+async function rollback(command: StateCommandContext): Promise<void> {
+  const { context, states, options } = command;
   const to = options.to ?? 0;
-  const [present, wanted] = await Promise.all([states.read(), states.read(to)]);
-  const changes = diffStates(present.toString('utf8'), wanted.toString('utf8')) ?? [];
-  await confirm(work, `Roll back to version ${to}?`, [['to', `version ${to}`]], changes, [
+  const [current, wanted] = await Promise.all([states.read(), states.read(to)]);
+  const changes = diffStates(current.toString('utf8'), wanted.toString('utf8')) ?? [];
+  await confirm(command, `Roll back to version ${to}?`, [['to', `version ${to}`]], changes, [
     'only the state is rolled back: resources created since then remain, and the next plan may create them again',
   ]);
-  const made = await states.locked('rollback', (lock) => states.rollBack(lock, to));
+  const created = await states.withLock('rollback', (lock) => states.rollBack(lock, to));
   context.terminal.note(
-    `rolled back to version ${to}, stored as version ${made.version} with serial ${made.serial}`,
+    `rolled back to version ${to}, stored as version ${created.version} with serial ${created.serial}`,
   );
 }
 
-async function unlock(work: Work): Promise<void> {
-  const { context, states, options, cluster, name } = work;
+async function unlock(command: StateCommandContext): Promise<void> {
+  const { context, states, options, cluster, name } = command;
   const workspace = await getTf(
-    { kube: cluster.kube, namespace: cluster.namespace, say: context.say },
+    { kube: cluster.kube, namespace: cluster.namespace, formatCommand: context.formatCommand },
     'Workspace',
     name,
   );
@@ -166,7 +169,7 @@ async function unlock(work: Work): Promise<void> {
   const held =
     lock === undefined ? 'none, according to the workspace status' : `${lock.kind} ${oneLine(lock.holder)}`;
   await confirm(
-    work,
+    command,
     'Remove the state lock?',
     [['held by', held]],
     [],
@@ -178,14 +181,14 @@ async function unlock(work: Work): Promise<void> {
 
 /** Shows the cluster, the workspace and the changes, and asks for confirmation. */
 async function confirm(
-  { context, cluster, access, name, options }: Work,
+  { context, cluster, access, name, options }: StateCommandContext,
   question: string,
   facts: readonly (readonly [string, string])[],
   changes: readonly StateChange[],
   warnings: readonly string[] = [],
 ): Promise<void> {
-  const left = changes.length - MAX_SHOWN;
-  await confirmIntent(
+  const omitted = changes.length - MAX_SHOWN;
+  await confirmAction(
     context.terminal,
     {
       question,
@@ -193,10 +196,10 @@ async function confirm(
         ['cluster', `${cluster.context} (${cluster.kube.server})`],
         ['namespace', cluster.namespace],
         ['workspace', name],
-        ['as', access.whose],
+        ['as', access.identity],
         ...facts,
-        ...changes.slice(0, MAX_SHOWN).map((change) => ['', changeLine(change)] as const),
-        ...(left > 0 ? [['', `and ${left} more`] as const] : []),
+        ...changes.slice(0, MAX_SHOWN).map((change) => ['', formatChange(change)] as const),
+        ...(omitted > 0 ? [['', `and ${omitted} more`] as const] : []),
       ],
       warnings,
     },
@@ -206,6 +209,6 @@ async function confirm(
 
 const SIGNS = { added: '+', removed: '-', changed: '~' } as const;
 
-function changeLine({ kind, address, attributes }: StateChange): string {
+function formatChange({ kind, address, attributes }: StateChange): string {
   return oneLine(`${SIGNS[kind]} ${address}${attributes === undefined ? '' : ` (${attributes.join(', ')})`}`);
 }

@@ -3,9 +3,9 @@ import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
-import { getTf, tfNameOf } from '../objects.js';
-import { hasEnded, phaseOf, planSummaryOf } from '../plan-summary.js';
-import { confirmRequest } from '../request.js';
+import { getTf, parseTfName } from '../objects.js';
+import { hasTfRunEnded, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
+import { confirmAndSubmitTfRequest } from '../request.js';
 
 /** Options of `drover tf cancel`, `kill` and `release`. */
 export interface StopOptions {
@@ -22,21 +22,23 @@ const QUESTIONS: Readonly<Record<Verb, (name: string) => string>> = {
   release: (name) => `Confirm that the engine of run ${name} is dead?`,
 };
 
-export async function stop(
+export async function stopTfRun(
   context: CommandContext,
   verb: Verb,
   text: string,
   options: StopOptions,
 ): Promise<number> {
-  const { name } = tfNameOf(text, ['TerraformRun']);
+  const { name } = parseTfName(text, ['TerraformRun']);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const run = await getTf({ kube, namespace, say: context.say }, 'TerraformRun', name);
-  if (hasEnded(run))
-    throw new CliError(`run "${name}" has already finished (${phaseOf(run)}); there is nothing to stop`);
+  const run = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'TerraformRun', name);
+  if (hasTfRunEnded(run))
+    throw new CliError(
+      `run "${name}" has already finished (${formatTfRunPhase(run)}); there is nothing to stop`,
+    );
   const argument =
     verb === 'cancel' ? (options.interrupt === true ? 'interrupt' : 'true') : oneLine(options.reason ?? '');
-  await confirmRequest(
+  await confirmAndSubmitTfRequest(
     context,
     cluster,
     { kind: 'TerraformRun', name, verb, text: argument },
@@ -46,21 +48,21 @@ export async function stop(
         facts: [
           ['namespace', namespace],
           ['workspace', run.spec.workspaceRef.name],
-          ['run', `${name}, ${phaseOf(run)}`],
-          ['plan', planSummaryOf(run.status) ?? 'none yet'],
+          ['run', `${name}, ${formatTfRunPhase(run)}`],
+          ['plan', formatPlanSummary(run.status) ?? 'none yet'],
           ...(run.status?.host === undefined ? [] : [['host', oneLine(run.status.host)] as const]),
           ...(options.reason === undefined ? [] : [['reason', options.reason] as const]),
         ],
-        warnings: warningsOf(verb, run, options),
+        warnings: buildWarnings(verb, run, options),
       },
       yes: options.yes === true,
     },
   );
-  context.terminal.note(`next: ${context.say(`tf watch ${name}`)}`);
+  context.terminal.note(`next: ${context.formatCommand(`tf watch ${name}`)}`);
   return EXIT.ok;
 }
 
-function warningsOf(verb: Verb, { metadata, status }: TerraformRun, { interrupt }: StopOptions): string[] {
+function buildWarnings(verb: Verb, { metadata, status }: TerraformRun, { interrupt }: StopOptions): string[] {
   const isApplying = status?.stage === 'applying';
   switch (verb) {
     case 'cancel':

@@ -12,35 +12,35 @@ import { nameSuffix } from '../../../shared/name-suffix.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { oneLine } from '../../core/render/text.js';
-import { openTemporalOf } from '../../core/temporal.js';
-import { getTf, tfNameOf } from '../objects.js';
+import { openClusterTemporal } from '../../core/temporal.js';
+import { getTf, parseTfName } from '../objects.js';
 
 /** Covers the wait for a worker plus the task's response time. */
 const TIMEOUT_MS = 120_000;
 
 /** Has a worker send a test request to a run task. Exits with 1 if the task does not respond successfully. */
-export async function test(
+export async function testRunTask(
   context: CommandContext,
   text: string,
   format: OutputFormat | undefined,
 ): Promise<number> {
-  const { name } = tfNameOf(text, ['RunTask']);
+  const { name } = parseTfName(text, ['RunTask']);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const task = await getTf({ kube, namespace, say: context.say }, 'RunTask', name);
+  const task = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'RunTask', name);
   const { uid = '', generation = 0 } = task.metadata;
-  const short = (await readClusterUid(kube)).slice(0, 8);
-  const temporal = await openTemporalOf(context, cluster, {
+  const shortClusterUid = (await readClusterUid(kube)).slice(0, 8);
+  const temporal = await openClusterTemporal(context, cluster, {
     recordedNamespace: undefined,
     whose: `run task "${name}"`,
   });
   try {
     const object = { namespace, name, uid };
-    const input: TfPingInput = { cluster: short, object };
+    const input: TfPingInput = { cluster: shortClusterUid, object };
     const answer = (await temporal.client.workflow.execute(PING_WORKFLOW, {
-      taskQueue: taskQueues(short).worker,
+      taskQueue: taskQueues(shortClusterUid).worker,
       // The bridge has already used the id without this suffix.
-      workflowId: `${pingWorkflowId(short, object, generation)}/${nameSuffix()}`,
+      workflowId: `${pingWorkflowId(shortClusterUid, object, generation)}/${nameSuffix()}`,
       workflowExecutionTimeout: TIMEOUT_MS,
       args: [input],
     })) as PingAnswer;

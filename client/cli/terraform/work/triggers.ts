@@ -4,10 +4,10 @@ import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { oneLine } from '../../core/render/text.js';
-import { getTf, tfNameOf } from '../objects.js';
-import { phaseOf } from '../plan-summary.js';
+import { getTf, parseTfName } from '../objects.js';
+import { formatTfRunPhase } from '../plan-summary.js';
 import { deliveryLines, triggerLines } from '../render/describe-run.js';
-import { confirmRequest } from '../request.js';
+import { confirmAndSubmitTfRequest } from '../request.js';
 
 /** Options of `drover tf triggers`. */
 export interface TriggersOptions {
@@ -18,15 +18,15 @@ export interface TriggersOptions {
 }
 
 /** Lists the triggers of a run, or enables or disables one of them. */
-export async function triggers(
+export async function manageRunTriggers(
   context: CommandContext,
   text: string,
   options: TriggersOptions,
 ): Promise<number> {
-  const { name } = tfNameOf(text, ['TerraformRun']);
+  const { name } = parseTfName(text, ['TerraformRun']);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const run = await getTf({ kube, namespace, say: context.say }, 'TerraformRun', name);
+  const run = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'TerraformRun', name);
   const all = run.status?.triggers ?? [];
   const wanted = options.on ?? options.off;
   if (wanted === undefined) {
@@ -44,18 +44,18 @@ export async function triggers(
           : `available triggers: ${all.map((each) => each.name).join(', ')}`,
       ],
     });
-  const word = options.on === undefined ? 'off' : 'on';
-  await confirmRequest(
+  const setting = options.on === undefined ? 'off' : 'on';
+  await confirmAndSubmitTfRequest(
     context,
     cluster,
-    { kind: 'TerraformRun', name, verb: 'trigger', text: `${wanted}=${word}` },
+    { kind: 'TerraformRun', name, verb: 'trigger', text: `${wanted}=${setting}` },
     {
       intent: {
-        question: `Turn trigger ${wanted} ${word} for run ${name}?`,
+        question: `Turn trigger ${wanted} ${setting} for run ${name}?`,
         facts: [
           ['namespace', namespace],
           ['workspace', run.spec.workspaceRef.name],
-          ['run', `${name}, ${phaseOf(run)}`],
+          ['run', `${name}, ${formatTfRunPhase(run)}`],
           ['trigger', `${wanted}, for ${oneLine(trigger.target)}, ${trigger.status}`],
         ],
       },
@@ -66,14 +66,14 @@ export async function triggers(
 }
 
 /** Lists the notification deliveries of a run. */
-export async function deliveries(
+export async function listRunDeliveries(
   context: CommandContext,
   text: string,
   format: OutputFormat | undefined,
 ): Promise<number> {
-  const { name } = tfNameOf(text, ['TerraformRun']);
+  const { name } = parseTfName(text, ['TerraformRun']);
   const { kube, namespace } = await context.openCluster();
-  const run = await getTf({ kube, namespace, say: context.say }, 'TerraformRun', name);
+  const run = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'TerraformRun', name);
   const all = run.status?.notifications ?? [];
   if (format !== undefined) await printValue(context.terminal, all, format);
   else if (all.length === 0) context.terminal.note(`no notifications were sent for run ${name}`);

@@ -1,7 +1,7 @@
 import type { CommandContext } from '../../core/context.js';
 import type { OutputFormat } from '../../core/output-format.js';
-import { getTf, tfNameOf } from '../objects.js';
-import { watchRun } from '../watch/watch-run.js';
+import { getTf, parseTfName } from '../objects.js';
+import { watchTfRun } from '../watch/watch-run.js';
 
 /** Options of `drover tf watch`. */
 export interface WatchRunOptions {
@@ -9,15 +9,19 @@ export interface WatchRunOptions {
   output?: OutputFormat;
 }
 
-export async function watch(
+export async function runTfWatchCommand(
   context: CommandContext,
   text: string,
   { untilEnd = false, output }: WatchRunOptions,
 ): Promise<number> {
-  const { name } = tfNameOf(text, ['TerraformRun']);
+  const { name } = parseTfName(text, ['TerraformRun']);
   const { kube, namespace } = await context.openCluster();
-  const { metadata } = await getTf({ kube, namespace, say: context.say }, 'TerraformRun', name);
-  return watchRun(
+  const { metadata } = await getTf(
+    { kube, namespace, formatCommand: context.formatCommand },
+    'TerraformRun',
+    name,
+  );
+  return watchTfRun(
     context,
     kube,
     { namespace, name, ...(metadata.uid !== undefined && { uid: metadata.uid }) },

@@ -4,27 +4,27 @@
  * answers it (M9.6).
  */
 import {
-  decodeEvent,
-  encodeMessage,
-  protocolOf,
+  decodeMigrationEvent,
+  encodeMigrationMessage,
+  protocolOfEventType,
   type EventFields,
 } from '../../../../api/migration/event-codecs.js';
 import type { EventProtocol } from '../../../../api/migration/hub-link.js';
 import {
   GLOBAL_HUB,
-  type Bundle,
-  type Findings,
-  type Order,
-  type Role,
+  type ClusterBundle,
+  type StageFindings,
+  type StageOrder,
+  type HubRole,
 } from '../../../../api/migration/messages.js';
-import type { Hub } from '../hub.js';
-import { findingsOf, type Job } from './job.js';
+import type { AgentHub } from '../hub.js';
+import { findingsFromTallies, type OrderContext } from './job.js';
 import { SOURCE_STAGES } from './source-stages.js';
-import { applyBundle, TARGET_STAGES } from './target-stages.js';
+import { applyClusterBundle, TARGET_STAGES } from './target-stages.js';
 
 /** The state of the latest order for one role. */
-interface Engagement {
-  order: Order;
+interface ActiveOrder {
+  order: StageOrder;
   protocol: EventProtocol;
   stop: AbortController;
   /** Resolves when all work started for the order has finished. */
@@ -35,7 +35,7 @@ interface Engagement {
 }
 
 /** Applies to orders without an expiry time. */
-const DEFAULT_MS = 5 * 60_000;
+const DEFAULT_TIMEOUT_MS = 5 * 60_000;
 /** Waits use only this fraction of an order's time, so that the report arrives before the deadline. */
 const WAITING_SHARE = 0.9;
 
@@ -46,32 +46,32 @@ const WAITING_SHARE = 0.9;
  * @param send must not reject: an event that cannot be sent is dropped, and the global hub requests it again
  */
 export function createEventAgent(
-  hub: Hub,
+  hub: AgentHub,
   send: (event: EventFields) => Promise<void>,
 ): (event: EventFields) => void {
-  const engagements = new Map<Role, Engagement>();
+  const activeOrders = new Map<HubRole, ActiveOrder>();
 
-  async function carryOut(
-    engagement: Engagement,
-    order: Order,
-    work: (job: Job) => Promise<Findings | undefined>,
+  async function execute(
+    active: ActiveOrder,
+    order: StageOrder,
+    work: (job: OrderContext) => Promise<StageFindings | undefined>,
   ): Promise<void> {
-    const job = jobOf(hub, { ...engagement, order }, send);
+    const job = createJob(hub, { ...active, order }, send);
     const findings = await work(job).catch((error: unknown) => ({
-      errMessage: hub.judge(error, order.migrationId).message,
+      errMessage: hub.classifyError(error, order.migrationId).message,
     }));
-    engagement.isWorking = false;
+    active.isWorking = false;
     if (findings !== undefined && !job.signal.aborted) await job.report(findings);
   }
 
-  function takeOrder(order: Order, protocol: EventProtocol): void {
-    const latest = engagements.get(order.role);
+  function handleOrder(order: StageOrder, protocol: EventProtocol): void {
+    const latest = activeOrders.get(order.role);
     const isRepeat = latest?.order.migrationId === order.migrationId && latest.order.stage === order.stage;
     // All orders come from one sender, so their timestamps share a clock. Bundle timestamps are not compared with them.
     if (latest !== undefined && (order.time <= latest.order.time || (isRepeat && latest.isWorking))) return;
     latest?.stop.abort();
     const stages = order.role === 'source' ? SOURCE_STAGES : TARGET_STAGES;
-    const engagement: Engagement = {
+    const active: ActiveOrder = {
       order,
       protocol,
       stop: new AbortController(),
@@ -79,50 +79,50 @@ export function createEventAgent(
       isWorking: true,
       deployed: new Set(),
     };
-    engagement.work = engagement.work.then(() =>
-      carryOut(engagement, order, (job) => stages[order.stage](job, order.clusters)),
+    active.work = active.work.then(() =>
+      execute(active, order, (job) => stages[order.stage](job, order.clusters)),
     );
-    engagements.set(order.role, engagement);
+    activeOrders.set(order.role, active);
   }
 
-  function takeBundle(bundle: Bundle): void {
-    const engagement = engagements.get('target');
-    if (engagement === undefined) return;
-    const { order, deployed } = engagement;
+  function handleBundle(bundle: ClusterBundle): void {
+    const active = activeOrders.get('target');
+    if (active === undefined) return;
+    const { order, deployed } = active;
     if (
       order.stage !== 'Initializing' ||
       order.migrationId !== bundle.migrationId ||
       (order.peer ?? bundle.sender) !== bundle.sender
     )
       return;
-    engagement.work = engagement.work.then(() =>
-      carryOut(engagement, { ...order, stage: 'Deploying', expires: bundle.expires }, async (job) => {
-        const tally = await applyBundle(job, bundle);
+    active.work = active.work.then(() =>
+      execute(active, { ...order, stage: 'Deploying', expires: bundle.expires }, async (job) => {
+        const tally = await applyClusterBundle(job, bundle);
         for (const name of tally.done) deployed.add(name);
         return tally.done.length < bundle.clusters.length || deployed.size === order.clusters.length
-          ? findingsOf(tally)
+          ? findingsFromTallies(tally)
           : undefined;
       }),
     );
   }
 
   return (event) => {
-    const message = decodeEvent(event);
-    const protocol = protocolOf(event.type);
+    const message = decodeMigrationEvent(event);
+    const protocol = protocolOfEventType(event.type);
     if (
       message?.receiver !== hub.name ||
       protocol === undefined ||
       (message.expires ?? Infinity) < hub.kube.now()
     )
       return;
-    if (message.kind === 'order') takeOrder(message, protocol);
-    if (message.kind === 'bundle') takeBundle(message);
+    if (message.kind === 'order') handleOrder(message, protocol);
+    if (message.kind === 'bundle') handleBundle(message);
   };
 }
 
 /** Builds the event that announces that the agent has started. */
-export const resyncEvent = ({ name, kube }: Hub): EventFields =>
-  encodeMessage(
+export const buildResyncEvent = ({ name, kube }: AgentHub): EventFields =>
+  encodeMigrationMessage(
     {
       kind: 'report',
       sender: name,
@@ -134,33 +134,36 @@ export const resyncEvent = ({ name, kube }: Hub): EventFields =>
     'current',
   );
 
-function jobOf(
-  hub: Hub,
-  { order, protocol, stop }: Engagement,
+function createJob(
+  hub: AgentHub,
+  { order, protocol, stop }: ActiveOrder,
   send: (event: EventFields) => Promise<void>,
-): Job {
+): OrderContext {
   const { kube, clock } = hub;
-  const { migrationId, stage, role, peer = '', account, expires = kube.now() + DEFAULT_MS } = order;
+  const { migrationId, stage, role, peer = '', account, expires = kube.now() + DEFAULT_TIMEOUT_MS } = order;
   const [uid = migrationId, epoch = 1] = order.run?.split('/') ?? [];
   const end = clock.now() + (expires - kube.now()) * WAITING_SHARE;
-  const heading = { sender: hub.name, migrationId, expires };
+  const header = { sender: hub.name, migrationId, expires };
   return {
     ...hub,
     order,
     run: { uid, epoch: Number(epoch), name: account?.name ?? '', to: role === 'source' ? peer : hub.name },
     step: stage,
     signal: stop.signal,
-    left: () => end - clock.now(),
+    remainingMs: () => end - clock.now(),
     report: (findings) =>
       send(
-        encodeMessage(
-          { ...heading, kind: 'report', receiver: GLOBAL_HUB, time: kube.now(), stage, findings },
+        encodeMigrationMessage(
+          { ...header, kind: 'report', receiver: GLOBAL_HUB, time: kube.now(), stage, findings },
           protocol,
         ),
       ),
     sendBundle: (bundle) =>
       send(
-        encodeMessage({ ...heading, ...bundle, kind: 'bundle', receiver: peer, time: kube.now() }, protocol),
+        encodeMigrationMessage(
+          { ...header, ...bundle, kind: 'bundle', receiver: peer, time: kube.now() },
+          protocol,
+        ),
       ),
   };
 }

@@ -1,34 +1,36 @@
-import type { Bundle, Findings, Order } from '../../../../api/migration/messages.js';
-import type { Objection, Tally } from '../../../../workflows/migration/contract-steps.js';
-import { eachCluster, type Missing } from '../each-cluster.js';
-import type { StepContext } from '../hub.js';
+import type { ClusterBundle, StageFindings, StageOrder } from '../../../../api/migration/messages.js';
+import type { ValidationObjection, ClusterTally } from '../../../../workflows/migration/contract-steps.js';
+import { reconcileClusters, type WaitReason } from '../each-cluster.js';
+import type { HubStepContext } from '../hub.js';
 
 /** The context in which a hub executes an order. */
-export interface Job extends StepContext {
-  order: Order;
+export interface OrderContext extends HubStepContext {
+  order: StageOrder;
   /** The time left for waiting, in milliseconds. */
-  left(): number;
+  remainingMs(): number;
   /** Sends an interim report. */
-  report(findings: Findings): Promise<void>;
-  sendBundle(bundle: Pick<Bundle, 'total' | 'clusters'>): Promise<void>;
+  report(findings: StageFindings): Promise<void>;
+  sendBundle(bundle: Pick<ClusterBundle, 'total' | 'clusters'>): Promise<void>;
 }
 
 /** Reconciles clusters for as long as the order allows. */
-export const forClusters = (
-  job: Job,
+export const reconcileOrderClusters = (
+  job: OrderContext,
   clusters: string[],
-  advance: (name: string) => Promise<Missing>,
-): Promise<Tally> => eachCluster(job, { clusters, waitMs: job.left() }, advance);
+  advance: (name: string) => Promise<WaitReason>,
+): Promise<ClusterTally> => reconcileClusters(job, { clusters, waitMs: job.remainingMs() }, advance);
 
 /** Builds the findings for a set of tallies. They report success only if every cluster is done in every tally. */
-export const findingsOf = (...tallies: Tally[]): Findings =>
-  objecting(
+export const findingsFromTallies = (...tallies: ClusterTally[]): StageFindings =>
+  findingsFromObjections(
     tallies
       .flatMap(({ open, failed }) => Object.entries({ ...open, ...failed }))
       .map(([cluster, message]) => ({ cluster, message })),
   );
 
-export function objecting(objections: readonly Omit<Objection, 'reason'>[]): Findings {
+export function findingsFromObjections(
+  objections: readonly Omit<ValidationObjection, 'reason'>[],
+): StageFindings {
   const [first] = objections;
   if (first === undefined) return {};
   const more = objections.length > 1 ? `; and ${objections.length - 1} more` : '';

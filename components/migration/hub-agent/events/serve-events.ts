@@ -1,27 +1,27 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../../../api/core/errors.js';
-import { protocolOf, type EventFields } from '../../../../api/migration/event-codecs.js';
+import { protocolOfEventType, type EventFields } from '../../../../api/migration/event-codecs.js';
 import { GLOBAL_HUB } from '../../../../api/migration/messages.js';
 import { orderTopic, statusTopic } from '../../../../api/migration/topics.js';
-import { SendRefused, type Channel, type Receiver } from '../../shared/events/channel.js';
+import { SendRejectedError, type EventChannel, type EventReceiver } from '../../shared/events/channel.js';
 import { httpConfigSchema, openHttpChannel } from '../../shared/events/http-channel.js';
 import { kafkaConfigSchema, openKafkaChannel } from '../../shared/events/kafka-channel.js';
 import { readTransportConfig } from '../../shared/events/settings.js';
-import type { ProgramContext } from '../../../../runtime/run-program.js';
-import type { Satellite } from '../../shared/satellite.js';
-import type { AgentConfig } from '../config.js';
-import type { Hub } from '../hub.js';
-import { createEventAgent, resyncEvent } from './event-agent.js';
+import type { ComponentContext } from '../../../../runtime/run-program.js';
+import type { RemoteComponent } from '../../shared/satellite.js';
+import type { HubAgentConfig } from '../config.js';
+import type { AgentHub } from '../hub.js';
+import { createEventAgent, buildResyncEvent } from './event-agent.js';
 
 const MAX_SENDS = 30;
 const RETRY_MS = 2000;
 
 /** Handles CloudEvents until the process is asked to stop. */
-export async function serveEvents(
-  hub: Hub,
-  satellite: Satellite,
-  context: ProgramContext<AgentConfig>,
+export async function serveCloudEvents(
+  hub: AgentHub,
+  component: RemoteComponent,
+  context: ComponentContext<HubAgentConfig>,
 ): Promise<void> {
   const { log, stopped } = context;
   async function send(fields: EventFields): Promise<void> {
@@ -32,18 +32,18 @@ export async function serveEvents(
         return log.info({ to: fields.subject, stage: fields.migrationstage }, 'event sent');
       } catch (error) {
         log.warn(`cannot send an event: ${errorMessage(error)}`);
-        if (error instanceof SendRefused) return;
+        if (error instanceof SendRejectedError) return;
         await sleep(RETRY_MS);
       }
     }
   }
-  const take = createEventAgent(hub, send);
-  const opening = openChannel(hub.name, { ...context, satellite }, ({ event }) =>
-    Promise.resolve(event && take(event)),
+  const handleEvent = createEventAgent(hub, send);
+  const opening = openChannel(hub.name, { ...context, component }, ({ event }) =>
+    Promise.resolve(event && handleEvent(event)),
   );
   const channel = await opening;
-  void send(resyncEvent(hub));
-  satellite.ready();
+  void send(buildResyncEvent(hub));
+  component.ready();
   await stopped();
   await channel.close();
 }
@@ -51,9 +51,9 @@ export async function serveEvents(
 /** Opens a channel that is addressed by hub name. */
 async function openChannel(
   name: string,
-  { config, log, satellite }: ProgramContext<AgentConfig> & { satellite: Satellite },
-  receive: Receiver,
-): Promise<Channel> {
+  { config, log, component }: ComponentContext<HubAgentConfig> & { component: RemoteComponent },
+  receive: EventReceiver,
+): Promise<EventChannel> {
   if (config.transport === 'http') {
     const http = await openHttpChannel(
       readTransportConfig(config['http-config'] ?? '', httpConfigSchema),
@@ -63,11 +63,11 @@ async function openChannel(
     return { ...http, send: (_, event) => http.send(GLOBAL_HUB, event) };
   }
   const settings = readTransportConfig(config['kafka-config'] ?? '', kafkaConfigSchema);
-  const kafka = await satellite.waitFor('Kafka', () =>
+  const kafka = await component.waitFor('Kafka', () =>
     openKafkaChannel(settings, {
       group: `drover-hub-${name}`,
       topics: (existing) => [orderTopic(existing)],
-      wants: (type) => protocolOf(type) !== undefined,
+      wants: (type) => protocolOfEventType(type) !== undefined,
       receive,
       log,
     }),

@@ -1,36 +1,36 @@
 /** Read-only checks of which clusters a spec selects and whether they can be migrated (M3.2). */
 import {
-  holderOf,
+  ownerMigrationUid,
   HUB_KINDS,
-  isAvailable,
+  isClusterAvailable,
   isHub,
   isLocalCluster,
   type ManagedCluster,
 } from '../../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS } from '../../../../api/migration/names.js';
 import type { MigrationSpec } from '../../../../api/migration/schema.js';
-import { firstFive } from '../../../../api/migration/stages.js';
-import { MAX_CLUSTERS } from '../../../../api/migration/validate.js';
-import type { Objection } from '../../../../workflows/migration/contract-steps.js';
-import type { Warning } from '../../../../workflows/migration/contract.js';
-import { inParallel } from '../each-cluster.js';
-import { isGuarded } from '../evidence.js';
+import { formatFirstFive } from '../../../../api/migration/stages.js';
+import { MAX_MIGRATION_CLUSTERS } from '../../../../api/migration/validate.js';
+import type { ValidationObjection } from '../../../../workflows/migration/contract-steps.js';
+import type { MigrationWarning } from '../../../../workflows/migration/contract.js';
+import { forEachClusterInParallel } from '../each-cluster.js';
+import { isAutoImportDisabled } from '../evidence.js';
 import {
   ifInstalled,
   klusterletWorkName,
-  objectsOf,
+  iterateHubObjects,
   readAddonConfig,
-  readCluster,
-  type StepContext,
+  readManagedCluster,
+  type HubStepContext,
 } from '../hub.js';
-import { MAX_MOVED_BYTES, portable, sizeOf } from '../moved-objects.js';
+import { MAX_MOVED_BYTES, toPortableObjects, movedObjectsSize } from '../moved-objects.js';
 
-export interface Findings {
+export interface SourceValidation {
   clusters: string[];
   /** For each cluster that another migration has claimed, that migration's UID. */
   claims: Record<string, string>;
-  objections: Objection[];
-  warnings: Warning[];
+  objections: ValidationObjection[];
+  warnings: MigrationWarning[];
 }
 
 /**
@@ -46,50 +46,58 @@ const PROVISIONING_GROUPS = [
 ];
 
 /** Resolves a spec and checks all its clusters. */
-export async function checkSource(context: StepContext, spec: MigrationSpec): Promise<Findings> {
-  const selected = await select(context, spec);
+export async function checkSourceHub(
+  context: HubStepContext,
+  spec: MigrationSpec,
+): Promise<SourceValidation> {
+  const selected = await resolveSelectedClusters(context, spec);
   if (!Array.isArray(selected)) return { clusters: [], claims: {}, objections: [selected], warnings: [] };
-  const findings: Findings = { clusters: selected, claims: {}, objections: [], warnings: [] };
+  const findings: SourceValidation = { clusters: selected, claims: {}, objections: [], warnings: [] };
   if ((await ifInstalled(context.kube.list(HUB_KINDS.klusterletConfig, { limit: 1 }))) === undefined)
     findings.objections.push({
       reason: 'HubClusterInvalid',
       message: `${context.name} does not have the KlusterletConfig CRD; a source hub requires the multicluster engine`,
     });
-  const provisioned = await provisionedNamespaces(context);
+  const provisioned = await findProvisionedNamespaces(context);
   const withWorks: string[] = [];
-  await inParallel(context, selected, async (name) => {
-    const cluster = await readCluster(context, name);
+  await forEachClusterInParallel(context, selected, async (name) => {
+    const cluster = await readManagedCluster(context, name);
     if (cluster === undefined)
       return void findings.objections.push({
         reason: 'ClusterNotFound',
         cluster: name,
         message: `${context.name} has no such ManagedCluster`,
       });
-    const holder = holderOf(cluster);
+    const holder = ownerMigrationUid(cluster);
     if (holder !== undefined && holder !== context.run.uid) findings.claims[name] = holder;
     const works: string[] = [];
-    for await (const work of objectsOf(context, HUB_KINDS.work, { namespace: name, metadataOnly: true }))
+    for await (const work of iterateHubObjects(context, HUB_KINDS.work, {
+      namespace: name,
+      metadataOnly: true,
+    }))
       works.push(work.metadata.name);
     // The target recreates the ManifestWorks for the klusterlet and the add-ons.
     if (works.some((work) => !work.startsWith(klusterletWorkName(name)) && !work.startsWith('addon-')))
       withWorks.push(name);
-    const bytes = sizeOf(portable({ cluster, addonConfig: await readAddonConfig(context, name) }));
+    const bytes = movedObjectsSize(
+      toPortableObjects({ cluster, addonConfig: await readAddonConfig(context, name) }),
+    );
     const message =
-      objectionTo(cluster) ??
-      objectionToNamespace(name, { works, bytes, provisionedBy: provisioned.get(name) });
+      findMigrationBlocker(cluster) ??
+      findNamespaceBlocker(name, { works, bytes, provisionedBy: provisioned.get(name) });
     if (message !== undefined)
       findings.objections.push({ reason: 'ClusterValidateFailed', cluster: name, message });
   });
   if (withWorks.length > 0)
     findings.warnings.push({
       reason: 'WorksStayBehind',
-      message: `the ManifestWorks of ${firstFive(withWorks.sort())} are not migrated; create them on ${spec.to} within an hour, or the work agent removes the resources that they applied`,
+      message: `the ManifestWorks of ${formatFirstFive(withWorks.sort())} are not migrated; create them on ${spec.to} within an hour, or the work agent removes the resources that they applied`,
     });
   return findings;
 }
 
 /** Returns the reason why the ManagedCluster itself cannot be migrated, if any. */
-export function objectionTo(cluster: ManagedCluster): string | undefined {
+export function findMigrationBlocker(cluster: ManagedCluster): string | undefined {
   const { annotations, deletionTimestamp } = cluster.metadata;
   if (deletionTimestamp !== undefined) return 'it is being deleted';
   if (annotations?.[CLUSTER_ANNOTATIONS.deployMode] === 'Hosted')
@@ -98,12 +106,12 @@ export function objectionTo(cluster: ManagedCluster): string | undefined {
   if (isHub(cluster)) return 'it is a hub itself';
   if (cluster.spec.hubAcceptsClient !== true)
     return 'the source does not accept it: spec.hubAcceptsClient is not true';
-  if (isGuarded(cluster))
+  if (isAutoImportDisabled(cluster))
     return `annotation ${CLUSTER_ANNOTATIONS.guard} prevents its klusterlet from being configured for the target; remove it`;
-  return isAvailable(cluster) ? undefined : 'it is not Available';
+  return isClusterAvailable(cluster) ? undefined : 'it is not Available';
 }
 
-function objectionToNamespace(
+function findNamespaceBlocker(
   name: string,
   found: { works: string[]; bytes: number; provisionedBy: string | undefined },
 ): string | undefined {
@@ -117,7 +125,10 @@ function objectionToNamespace(
 }
 
 /** Returns the clusters that a spec currently selects. */
-export async function select(context: StepContext, spec: MigrationSpec): Promise<string[] | Objection> {
+export async function resolveSelectedClusters(
+  context: HubStepContext,
+  spec: MigrationSpec,
+): Promise<string[] | ValidationObjection> {
   const { kube, namespace } = context;
   const { includedManagedClusters, includedManagedClustersPlacementRef: name = '' } = spec;
   if (name === '') return [...new Set(includedManagedClusters)];
@@ -126,23 +137,23 @@ export async function select(context: StepContext, spec: MigrationSpec): Promise
     return { reason: 'ClusterNotFound', message: `${placement} not found` };
   const clusters = new Set<string>();
   const labelSelector = `cluster.open-cluster-management.io/placement=${name}`;
-  for await (const { status } of objectsOf<{ status?: { decisions?: { clusterName: string }[] } }>(
+  for await (const { status } of iterateHubObjects<{ status?: { decisions?: { clusterName: string }[] } }>(
     context,
     HUB_KINDS.decision,
     { namespace, labelSelector },
   ))
     for (const { clusterName } of status?.decisions ?? []) clusters.add(clusterName);
   if (clusters.size === 0) return { reason: 'ClusterNotFound', message: `${placement} selects no cluster` };
-  if (clusters.size > MAX_CLUSTERS)
+  if (clusters.size > MAX_MIGRATION_CLUSTERS)
     return {
       reason: 'ResourceInvalid',
-      message: `${placement} selects ${clusters.size} clusters, but at most ${MAX_CLUSTERS} are allowed`,
+      message: `${placement} selects ${clusters.size} clusters, but at most ${MAX_MIGRATION_CLUSTERS} are allowed`,
     };
   return [...clusters].sort();
 }
 
 /** Maps each namespace that contains an object of a provisioning group to that object's kind. */
-async function provisionedNamespaces(context: StepContext): Promise<Map<string | undefined, string>> {
+async function findProvisionedNamespaces(context: HubStepContext): Promise<Map<string | undefined, string>> {
   const { kube } = context;
   const found = new Map<string | undefined, string>();
   const { groups } = await kube.raw<{ groups: { name: string; versions: { groupVersion: string }[] }[] }>({
@@ -156,7 +167,11 @@ async function provisionedNamespaces(context: StepContext): Promise<Map<string |
       resources: { kind: string; namespaced: boolean; verbs: string[] }[];
     }>({ method: 'GET', path: `/apis/${apiVersion}` });
     for (const { kind } of resources.filter(({ namespaced, verbs }) => namespaced && verbs.includes('list')))
-      for await (const { metadata } of objectsOf(context, { apiVersion, kind }, { metadataOnly: true }))
+      for await (const { metadata } of iterateHubObjects(
+        context,
+        { apiVersion, kind },
+        { metadataOnly: true },
+      ))
         found.set(metadata.namespace, `${kind} of ${apiVersion}`);
   }
   return found;

@@ -1,120 +1,141 @@
 /** The source's operations on one cluster, in migration order. */
 import {
-  holderOf,
+  ownerMigrationUid,
   HUB_KINDS,
   type HubObject,
   type ManagedCluster,
 } from '../../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS, klusterletConfigName } from '../../../../api/migration/names.js';
-import { Refused } from '../../../../api/migration/voucher.js';
-import type { Missing } from '../each-cluster.js';
-import { missingForBack, missingForPrepared } from '../evidence.js';
+import { MigrationRejectedError } from '../../../../api/migration/voucher.js';
+import type { WaitReason } from '../each-cluster.js';
+import { checkClusterReturned, checkClusterPrepared } from '../evidence.js';
 import {
-  accepting,
-  beforeOf,
+  withClientAccepted,
+  readRollbackInfo,
   checkFence,
   compareMark,
-  findOwn,
-  markCommand,
-  marked,
-  noting,
-  readOwn,
-  refusing,
+  findClaimedCluster,
+  restoreMarkCommand,
+  withMigrationMark,
+  withRollbackInfo,
+  requireClaimedCluster,
+  withClientRejected,
   wasFlipped,
-  writeCluster,
+  writeFencedCluster,
 } from '../fence.js';
 import {
-  annotated,
+  withHubAnnotations,
   ifInstalled,
   readAddonConfig,
-  readCluster,
+  readManagedCluster,
   readKlusterletWork,
-  type StepContext,
+  type HubStepContext,
 } from '../hub.js';
-import { MAX_MOVED_BYTES, portable, sizeOf, withFormerAnnotations, type Moved } from '../moved-objects.js';
-import { deleteCluster, deleteObject, heldBy } from '../removal.js';
-import { namesBootstrap } from './bootstrap.js';
-import { objectionTo } from './checks.js';
+import {
+  MAX_MOVED_BYTES,
+  toPortableObjects,
+  movedObjectsSize,
+  withOriginalAnnotations,
+  type MovedObjects,
+} from '../moved-objects.js';
+import { deleteManagedCluster, deleteHubObject, describePendingDeletion } from '../removal.js';
+import { referencesBootstrapConfig } from './bootstrap.js';
+import { findMigrationBlocker } from './checks.js';
 
 const { klusterletConfig, migrating, guard } = CLUSTER_ANNOTATIONS;
 
-const readLease = (
-  { kube }: StepContext,
+const readClusterLease = (
+  { kube }: HubStepContext,
   cluster: string,
 ): Promise<(HubObject & { spec?: { renewTime?: string } }) | undefined> =>
   kube.get({ ...HUB_KINDS.lease, namespace: cluster, name: 'managed-cluster-lease' });
 
-const claimedBy = (uid: string): Refused => new Refused(`the migration with UID ${uid} has claimed it`);
+const alreadyClaimedError = (uid: string): MigrationRejectedError =>
+  new MigrationRejectedError(`the migration with UID ${uid} has claimed it`);
 
 /**
  * Marks a cluster as belonging to this migration (M2.5).
  *
  * @param isAbandoned whether another migration's claim on the cluster may be taken over
  */
-export async function claim(
-  context: StepContext,
+export async function claimSourceCluster(
+  context: HubStepContext,
   name: string,
   isAbandoned: (cluster: ManagedCluster) => boolean,
 ): Promise<undefined> {
-  const cluster = await readCluster(context, name);
-  if (cluster === undefined) throw new Refused('it has been deleted');
-  const holder = holderOf(cluster);
+  const cluster = await readManagedCluster(context, name);
+  if (cluster === undefined) throw new MigrationRejectedError('it has been deleted');
+  const holder = ownerMigrationUid(cluster);
   if (holder === context.run.uid) return;
-  if (holder !== undefined && !isAbandoned(cluster)) throw claimedBy(holder);
-  const objection = objectionTo(cluster);
-  if (objection !== undefined) throw new Refused(objection);
-  await writeCluster(context, marked(context, cluster, 'claim'), 'claim');
+  if (holder !== undefined && !isAbandoned(cluster)) throw alreadyClaimedError(holder);
+  const objection = findMigrationBlocker(cluster);
+  if (objection !== undefined) throw new MigrationRejectedError(objection);
+  await writeFencedCluster(context, withMigrationMark(context, cluster, 'claim'), 'claim');
 }
 
 /** Points the cluster at the migration's KlusterletConfig. */
-export async function annotate(context: StepContext, name: string): Promise<undefined> {
-  const cluster = await readOwn(context, name);
+export async function annotateSourceCluster(context: HubStepContext, name: string): Promise<undefined> {
+  const cluster = await requireClaimedCluster(context, name);
   if (compareMark(context, cluster, 'annotate') === 0) return;
-  const present = Object.fromEntries(
+  const current = Object.fromEntries(
     [klusterletConfig, migrating, guard].map((key) => [key, cluster.metadata.annotations?.[key] ?? null]),
   );
   // After a takeover, the user's original values are the ones that the earlier migration recorded.
-  const noted = noting(cluster, { annotations: beforeOf(cluster).annotations ?? present });
-  await writeCluster(
+  const updated = withRollbackInfo(cluster, {
+    annotations: readRollbackInfo(cluster).annotations ?? current,
+  });
+  await writeFencedCluster(
     context,
-    annotated(noted, { [klusterletConfig]: klusterletConfigName(context.run.to), [migrating]: '' }),
+    withHubAnnotations(updated, {
+      [klusterletConfig]: klusterletConfigName(context.run.to),
+      [migrating]: '',
+    }),
     'annotate',
   );
 }
 
 /** Collects the objects of as many clusters as fit in one parcel, and always at least one. */
-export async function pack(context: StepContext, names: readonly string[]): Promise<Moved[]> {
-  const packed: Moved[] = [];
+export async function packMovedObjects(
+  context: HubStepContext,
+  names: readonly string[],
+): Promise<MovedObjects[]> {
+  const packed: MovedObjects[] = [];
   let bytes = 0;
   for (const name of names) {
     const [cluster, addonConfig] = await Promise.all([
-      readOwn(context, name),
+      requireClaimedCluster(context, name),
       readAddonConfig(context, name),
     ]);
-    const moved = portable({ cluster, addonConfig });
-    bytes += sizeOf(moved);
+    const moved = toPortableObjects({ cluster, addonConfig });
+    bytes += movedObjectsSize(moved);
     if (bytes <= MAX_MOVED_BYTES) packed.push(moved);
     else if (packed.length > 0) break;
     else
-      throw new Refused(
+      throw new MigrationRejectedError(
         `the objects of ${name} have grown to ${bytes} bytes, but at most ${MAX_MOVED_BYTES} can be migrated`,
       );
   }
   return packed;
 }
 
-const flipped = (context: StepContext, cluster: ManagedCluster): ManagedCluster =>
-  annotated(noting(refusing(context, cluster), { flipped: true }), { [guard]: '' });
+const withFlipApplied = (context: HubStepContext, cluster: ManagedCluster): ManagedCluster =>
+  withHubAnnotations(withRollbackInfo(withClientRejected(context, cluster), { flipped: true }), {
+    [guard]: '',
+  });
 
 /** Rejects the klusterlet so that it switches to the target, but only once it has the target's kubeconfig (M4.2). */
-export async function flip(context: StepContext, name: string, kubeconfig: string): Promise<Missing> {
-  const cluster = await readOwn(context, name);
+export async function flipCluster(
+  context: HubStepContext,
+  name: string,
+  kubeconfig: string,
+): Promise<WaitReason> {
+  const cluster = await requireClaimedCluster(context, name);
   if (compareMark(context, cluster, 'flip') === 0) return undefined;
-  const missing = missingForPrepared(await readKlusterletWork(context, name), {
+  const missing = checkClusterPrepared(await readKlusterletWork(context, name), {
     name: context.run.to,
     kubeconfig,
   });
-  if (missing === undefined) await writeCluster(context, flipped(context, cluster), 'flip');
+  if (missing === undefined) await writeFencedCluster(context, withFlipApplied(context, cluster), 'flip');
   return missing;
 }
 
@@ -123,20 +144,20 @@ export async function flip(context: StepContext, name: string, kubeconfig: strin
  *   it
  */
 function requireClaim(
-  context: StepContext,
+  context: HubStepContext,
   name: string,
   cluster: ManagedCluster | undefined,
 ): ManagedCluster {
   if (cluster === undefined)
-    throw new Refused(
+    throw new MigrationRejectedError(
       `it was deleted on the source; let it reach ${context.run.to}, or abandon it by running this there: kubectl delete managedcluster ${name}`,
     );
-  const holder = holderOf(cluster);
+  const holder = ownerMigrationUid(cluster);
   if (holder === undefined)
-    throw new Refused(
-      `its migration mark is missing; on ${context.name} run: ${markCommand(context, name, 'flip')}`,
+    throw new MigrationRejectedError(
+      `its migration mark is missing; on ${context.name} run: ${restoreMarkCommand(context, name, 'flip')}`,
     );
-  if (holder !== context.run.uid) throw claimedBy(holder);
+  if (holder !== context.run.uid) throw alreadyClaimedError(holder);
   return cluster;
 }
 
@@ -144,10 +165,14 @@ function requireClaim(
  * Returns the cluster without the migration's annotations. If the record of their previous values is lost, they are
  * removed.
  */
-const unannotated = (context: StepContext, cluster: ManagedCluster): ManagedCluster =>
-  withFormerAnnotations(
-    namesBootstrap(context, cluster)
-      ? annotated(cluster, { [klusterletConfig]: undefined, [migrating]: undefined, [guard]: undefined })
+const withoutMigrationAnnotations = (context: HubStepContext, cluster: ManagedCluster): ManagedCluster =>
+  withOriginalAnnotations(
+    referencesBootstrapConfig(context, cluster)
+      ? withHubAnnotations(cluster, {
+          [klusterletConfig]: undefined,
+          [migrating]: undefined,
+          [guard]: undefined,
+        })
       : cluster,
   );
 
@@ -159,19 +184,19 @@ const unannotated = (context: StepContext, cluster: ManagedCluster): ManagedClus
  * @throws MigrationRejectedError unless the cluster ends up accepted, because the target relies on this result to
  *   reject it (M4.5)
  */
-export async function restore(
-  context: StepContext,
+export async function restoreSourceCluster(
+  context: HubStepContext,
   name: string,
   found: ManagedCluster | undefined,
 ): Promise<undefined> {
   const cluster = requireClaim(context, name, found);
   checkFence(context, cluster, 'restore');
   if (cluster.metadata.deletionTimestamp !== undefined)
-    throw new Refused('it is being deleted on the source');
+    throw new MigrationRejectedError('it is being deleted on the source');
   const restored =
     compareMark(context, cluster, 'restore') === 0 ? cluster : await undoChanges(context, cluster);
   if (restored.spec.hubAcceptsClient !== true)
-    throw new Refused(
+    throw new MigrationRejectedError(
       `${context.name} does not accept it; on that hub run: kubectl patch managedcluster ${name} --type merge -p '{"spec":{"hubAcceptsClient":true}}'`,
     );
 }
@@ -179,31 +204,32 @@ export async function restore(
 const isFlipped = (cluster: ManagedCluster): boolean =>
   wasFlipped(cluster) && cluster.spec.hubAcceptsClient !== true;
 
-async function undoChanges(context: StepContext, cluster: ManagedCluster): Promise<ManagedCluster> {
-  if (isFlipped(cluster)) await deleteObject(context, await readLease(context, cluster.metadata.name));
-  const restored = noting(unannotated(context, cluster), {
+async function undoChanges(context: HubStepContext, cluster: ManagedCluster): Promise<ManagedCluster> {
+  if (isFlipped(cluster))
+    await deleteHubObject(context, await readClusterLease(context, cluster.metadata.name));
+  const restored = withRollbackInfo(withoutMigrationAnnotations(context, cluster), {
     annotations: undefined,
     flipped: wasFlipped(cluster),
   });
-  return writeCluster(context, isFlipped(cluster) ? accepting(restored) : restored, 'restore');
+  return writeFencedCluster(context, isFlipped(cluster) ? withClientAccepted(restored) : restored, 'restore');
 }
 
 /**
  * Checks whether the klusterlet has reconnected. Available stays True for a while after a klusterlet leaves, so a Lease
  * renewal must be observed too.
  */
-export async function lookForReturn(context: StepContext, name: string): Promise<Missing> {
-  const { run, sightings } = context;
-  const cluster = requireClaim(context, name, await readCluster(context, name));
+export async function pollClusterReturn(context: HubStepContext, name: string): Promise<WaitReason> {
+  const { run, observations } = context;
+  const cluster = requireClaim(context, name, await readManagedCluster(context, name));
   if (compareMark(context, cluster, 'restore') !== 0) return 'it has not been restored on the source';
   if (wasFlipped(cluster)) {
-    const lease = await readLease(context, name);
+    const lease = await readClusterLease(context, name);
     const key = `${run.uid} ${run.epoch} ${name} ${lease?.metadata.uid}`;
     const renewed = lease?.spec?.renewTime ?? '';
-    if (sightings.get(key) === undefined) sightings.set(key, renewed);
-    if (sightings.get(key) === renewed) return 'its klusterlet has not renewed its lease on the source';
+    if (observations.get(key) === undefined) observations.set(key, renewed);
+    if (observations.get(key) === renewed) return 'its klusterlet has not renewed its lease on the source';
   }
-  return missingForBack(cluster, await readKlusterletWork(context, name), run.to);
+  return checkClusterReturned(cluster, await readKlusterletWork(context, name), run.to);
 }
 
 /**
@@ -212,46 +238,46 @@ export async function lookForReturn(context: StepContext, name: string): Promise
  * @param found the cluster as it was just read
  * @param proven returns the clusters that the target has confirmed, and throws once that confirmation is too old
  */
-export async function remove(
-  context: StepContext,
+export async function removeSourceCluster(
+  context: HubStepContext,
   found: ManagedCluster | undefined,
   proven: () => readonly string[],
 ): Promise<undefined> {
   if (found === undefined) return;
   const { name } = found.metadata;
   checkFence(context, requireClaim(context, name, found), 'remove');
-  if (!proven().includes(name)) throw new Refused('it is not confirmed on the target');
+  if (!proven().includes(name)) throw new MigrationRejectedError('it is not confirmed on the target');
   const cluster =
     found.spec.hubAcceptsClient === true
-      ? await writeCluster(context, flipped(context, found), 'remove')
+      ? await writeFencedCluster(context, withFlipApplied(context, found), 'remove')
       : found;
   await removeObservability(context, name);
-  await deleteCluster(context, cluster, proven());
+  await deleteManagedCluster(context, cluster, proven());
 }
 
 /** The add-on's finalizer is normally removed from inside the cluster, which is no longer connected to this hub. */
-async function removeObservability(context: StepContext, namespace: string): Promise<void> {
+async function removeObservability(context: HubStepContext, namespace: string): Promise<void> {
   const read = (): Promise<HubObject | undefined> =>
     ifInstalled(
       context.kube.get<HubObject>({ ...HUB_KINDS.observability, namespace, name: 'observability-addon' }),
     );
   const addon = await read();
   if (addon === undefined) return;
-  await deleteObject(context, addon);
-  const held = await read();
-  if (held?.metadata.deletionTimestamp !== undefined)
-    await context.kube.replace({ ...held, metadata: { ...held.metadata, finalizers: [] } });
+  await deleteHubObject(context, addon);
+  const terminating = await read();
+  if (terminating?.metadata.deletionTimestamp !== undefined)
+    await context.kube.replace({ ...terminating, metadata: { ...terminating.metadata, finalizers: [] } });
 }
 
 /** Checks whether a deleted cluster is gone. */
-export async function lookForRemoval(context: StepContext, name: string): Promise<Missing> {
-  const cluster = await findOwn(context, name);
-  return cluster && heldBy(cluster);
+export async function pollClusterRemoval(context: HubStepContext, name: string): Promise<WaitReason> {
+  const cluster = await findClaimedCluster(context, name);
+  return cluster && describePendingDeletion(cluster);
 }
 
-export async function releaseClaim(context: StepContext, name: string): Promise<undefined> {
-  const cluster = await findOwn(context, name);
+export async function releaseClusterClaim(context: HubStepContext, name: string): Promise<undefined> {
+  const cluster = await findClaimedCluster(context, name);
   if (cluster === undefined) return;
-  if (isFlipped(cluster)) throw new Refused('the source still does not accept it');
-  await writeCluster(context, withFormerAnnotations(cluster), 'release');
+  if (isFlipped(cluster)) throw new MigrationRejectedError('the source still does not accept it');
+  await writeFencedCluster(context, withOriginalAnnotations(cluster), 'release');
 }

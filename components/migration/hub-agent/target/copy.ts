@@ -1,53 +1,56 @@
 /** The target's operations on the copy of one cluster, in migration order. */
 import {
-  holderOf,
+  ownerMigrationUid,
   HUB_KINDS,
   type HubObject,
   type ManagedCluster,
   type ManifestWork,
 } from '../../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS } from '../../../../api/migration/names.js';
-import { Refused } from '../../../../api/migration/voucher.js';
+import { MigrationRejectedError } from '../../../../api/migration/voucher.js';
 import { isAlreadyExists } from '../../../../kube/error.js';
-import type { Warning } from '../../../../workflows/migration/contract.js';
-import type { Missing } from '../each-cluster.js';
-import { hasArrived, isGuarded, missingForSecured } from '../evidence.js';
+import type { MigrationWarning } from '../../../../workflows/migration/contract.js';
+import type { WaitReason } from '../each-cluster.js';
+import { hasKlusterletArrived, isAutoImportDisabled, checkClusterSecured } from '../evidence.js';
 import {
-  accepting,
-  beforeOf,
+  withClientAccepted,
+  readRollbackInfo,
   checkFence,
   compareMark,
-  findOwn,
-  markCommand,
-  marked,
-  noting,
-  readOwn,
-  refusing,
-  writeCluster,
+  findClaimedCluster,
+  restoreMarkCommand,
+  withMigrationMark,
+  withRollbackInfo,
+  requireClaimedCluster,
+  withClientRejected,
+  writeFencedCluster,
 } from '../fence.js';
 import {
-  annotated,
+  withHubAnnotations,
   ifInstalled,
   readAddonConfig,
-  readCluster,
+  readManagedCluster,
   readKlusterletWork,
-  type StepContext,
+  type HubStepContext,
 } from '../hub.js';
-import { portable, type Moved } from '../moved-objects.js';
-import { deleteCluster, deleteObject, heldBy } from '../removal.js';
+import { toPortableObjects, type MovedObjects } from '../moved-objects.js';
+import { deleteManagedCluster, deleteHubObject, describePendingDeletion } from '../removal.js';
 
 const { guard, klusterletConfig } = CLUSTER_ANNOTATIONS;
 
-const readNamespace = ({ kube }: StepContext, name: string): Promise<HubObject | undefined> =>
+const readNamespace = ({ kube }: HubStepContext, name: string): Promise<HubObject | undefined> =>
   kube.get({ ...HUB_KINDS.namespace, name });
 
 /**
  * Describes any object that conflicts with the copy. A klusterlet ManifestWork left by an earlier cluster with this
  * name would be mistaken for an arrival.
  */
-export async function conflictOf(context: StepContext, name: string): Promise<string | undefined> {
-  const [cluster, namespace] = await Promise.all([readCluster(context, name), readNamespace(context, name)]);
-  if (holderOf(cluster) === context.run.uid) return undefined;
+export async function findCopyConflict(context: HubStepContext, name: string): Promise<string | undefined> {
+  const [cluster, namespace] = await Promise.all([
+    readManagedCluster(context, name),
+    readNamespace(context, name),
+  ]);
+  if (ownerMigrationUid(cluster) === context.run.uid) return undefined;
   const other =
     cluster ??
     (namespace && ((await readKlusterletWork(context, name)) ?? (await readAddonConfig(context, name))));
@@ -58,19 +61,22 @@ export async function conflictOf(context: StepContext, name: string): Promise<st
  * Creates the copy and its related objects. The copy is created first and deleted last, because it records which of the
  * others the migration owns.
  */
-export async function createCopy(
-  context: StepContext,
-  received: Moved,
-  warn: (warning: Warning) => void,
-): Promise<Missing> {
+export async function createClusterCopy(
+  context: HubStepContext,
+  received: MovedObjects,
+  warn: (warning: MigrationWarning) => void,
+): Promise<WaitReason> {
   const { kube } = context;
-  const { cluster, addonConfig } = portable(received);
+  const { cluster, addonConfig } = toPortableObjects(received);
   const { name } = cluster.metadata;
-  const [found, namespace] = await Promise.all([readCluster(context, name), readNamespace(context, name)]);
-  if (namespace?.metadata.deletionTimestamp !== undefined) return heldBy(namespace);
-  const conflict = (found ?? namespace) && (await conflictOf(context, name));
-  if (conflict !== undefined) throw new Refused(conflict);
-  const noted = noting(await withKnownConfig(context, cluster, warn), {
+  const [found, namespace] = await Promise.all([
+    readManagedCluster(context, name),
+    readNamespace(context, name),
+  ]);
+  if (namespace?.metadata.deletionTimestamp !== undefined) return describePendingDeletion(namespace);
+  const conflict = (found ?? namespace) && (await findCopyConflict(context, name));
+  if (conflict !== undefined) throw new MigrationRejectedError(conflict);
+  const desired = withRollbackInfo(await dropUnknownKlusterletConfig(context, cluster, warn), {
     ownsNamespace: namespace === undefined,
     ownsAddonConfig: addonConfig !== undefined,
   });
@@ -78,11 +84,13 @@ export async function createCopy(
   const copy =
     found ??
     (await kube.create<ManagedCluster>(
-      marked(context, accepting(annotated(noted, { [guard]: '' })), 'copy'),
+      withMigrationMark(context, withClientAccepted(withHubAnnotations(desired, { [guard]: '' })), 'copy'),
     ));
   checkFence(context, copy, 'copy');
-  if (copy.spec.hubAcceptsClient !== true || !isGuarded(copy))
-    throw new Refused(`hubAcceptsClient or ${guard} of the copy was changed on ${context.name}`);
+  if (copy.spec.hubAcceptsClient !== true || !isAutoImportDisabled(copy))
+    throw new MigrationRejectedError(
+      `hubAcceptsClient or ${guard} of the copy was changed on ${context.name}`,
+    );
   const create = (object: HubObject): Promise<unknown> =>
     kube.create(object).catch((error: unknown) => {
       if (!isAlreadyExists(error)) throw error;
@@ -92,10 +100,10 @@ export async function createCopy(
   return undefined;
 }
 
-async function withKnownConfig(
-  context: StepContext,
+async function dropUnknownKlusterletConfig(
+  context: HubStepContext,
   cluster: ManagedCluster,
-  warn: (warning: Warning) => void,
+  warn: (warning: MigrationWarning) => void,
 ): Promise<ManagedCluster> {
   const name = cluster.metadata.annotations?.[klusterletConfig];
   if (!name || (await ifInstalled(context.kube.get({ ...HUB_KINDS.klusterletConfig, name }))) !== undefined)
@@ -104,11 +112,11 @@ async function withKnownConfig(
     reason: 'KlusterletConfigDropped',
     message: `${context.name} has no KlusterletConfig ${name}, so cluster ${cluster.metadata.name} is migrated without it`,
   });
-  return annotated(cluster, { [klusterletConfig]: undefined });
+  return withHubAnnotations(cluster, { [klusterletConfig]: undefined });
 }
 
 /** The current state of a copy and its klusterlet ManifestWork. */
-export interface Sighting {
+export interface CopyObservation {
   copy: ManagedCluster;
   work: ManifestWork | undefined;
 }
@@ -116,12 +124,19 @@ export interface Sighting {
 /**
  * Reads a copy. If its klusterlet has arrived, accepts the cluster and lets the hub take over the klusterlet (M5.4).
  */
-export async function welcome(context: StepContext, name: string): Promise<Sighting> {
-  const [copy, work] = await Promise.all([readOwn(context, name), readKlusterletWork(context, name)]);
-  if (!hasArrived(work) || compareMark(context, copy, 'keep') > 0) return { copy, work };
-  if (!isGuarded(copy) && copy.spec.hubAcceptsClient === true) return { copy, work };
+export async function acceptIfArrived(context: HubStepContext, name: string): Promise<CopyObservation> {
+  const [copy, work] = await Promise.all([
+    requireClaimedCluster(context, name),
+    readKlusterletWork(context, name),
+  ]);
+  if (!hasKlusterletArrived(work) || compareMark(context, copy, 'keep') > 0) return { copy, work };
+  if (!isAutoImportDisabled(copy) && copy.spec.hubAcceptsClient === true) return { copy, work };
   return {
-    copy: await writeCluster(context, accepting(annotated(copy, { [guard]: undefined })), 'keep'),
+    copy: await writeFencedCluster(
+      context,
+      withClientAccepted(withHubAnnotations(copy, { [guard]: undefined })),
+      'keep',
+    ),
     work,
   };
 }
@@ -133,28 +148,28 @@ export async function welcome(context: StepContext, name: string): Promise<Sight
  * @throws MigrationRejectedError if an unmarked ManagedCluster accepts it, because a klusterlet that finds no copy
  *   creates one
  */
-export async function refuse(
-  context: StepContext,
+export async function rejectUnlessArrived(
+  context: HubStepContext,
   name: string,
   { wasFlipped }: { wasFlipped: boolean },
 ): Promise<boolean> {
-  const copy = await readCluster(context, name);
+  const copy = await readManagedCluster(context, name);
   if (copy === undefined) return false;
-  if (wasFlipped && holderOf(copy) === undefined && copy.spec.hubAcceptsClient === true)
-    throw new Refused(
-      `it may be on ${context.name} without a migration mark; on that hub run: ${markCommand(context, name, 'copy')}`,
+  if (wasFlipped && ownerMigrationUid(copy) === undefined && copy.spec.hubAcceptsClient === true)
+    throw new MigrationRejectedError(
+      `it may be on ${context.name} without a migration mark; on that hub run: ${restoreMarkCommand(context, name, 'copy')}`,
     );
-  if (holderOf(copy) !== context.run.uid) return false;
+  if (ownerMigrationUid(copy) !== context.run.uid) return false;
   if (compareMark(context, copy, 'remove') === 0) return false;
-  if (!hasArrived(await readKlusterletWork(context, name)))
-    await writeCluster(context, refusing(context, copy), 'refuse');
-  return hasArrived((await welcome(context, name)).work);
+  if (!hasKlusterletArrived(await readKlusterletWork(context, name)))
+    await writeFencedCluster(context, withClientRejected(context, copy), 'refuse');
+  return hasKlusterletArrived((await acceptIfArrived(context, name)).work);
 }
 
 /** Reverses a rejection. */
-export async function accept(context: StepContext, name: string): Promise<undefined> {
-  const copy = await findOwn(context, name);
-  if (copy !== undefined) await writeCluster(context, accepting(copy), 'keep');
+export async function acceptClusterCopy(context: HubStepContext, name: string): Promise<undefined> {
+  const copy = await findClaimedCluster(context, name);
+  if (copy !== undefined) await writeFencedCluster(context, withClientAccepted(copy), 'keep');
 }
 
 /**
@@ -163,34 +178,35 @@ export async function accept(context: StepContext, name: string): Promise<undefi
  * @param back the clusters that are confirmed to be on the source
  * @param precondition a check that the copy itself must pass first
  */
-export async function removeCopy(
-  context: StepContext,
+export async function removeClusterCopy(
+  context: HubStepContext,
   name: string,
   back: readonly string[],
-  waitsFor?: (copy: ManagedCluster) => Missing,
-): Promise<Missing> {
-  if (!back.includes(name)) throw new Refused('the source has not confirmed that it is back');
-  const found = await findOwn(context, name);
+  precondition?: (copy: ManagedCluster) => WaitReason,
+): Promise<WaitReason> {
+  if (!back.includes(name)) throw new MigrationRejectedError('the source has not confirmed that it is back');
+  const found = await findClaimedCluster(context, name);
   if (found !== undefined && found.metadata.deletionTimestamp === undefined) {
     // The source's statement may be stale, so this hub's current state takes precedence.
-    if (missingForSecured(found, await readKlusterletWork(context, name)) === undefined)
-      throw new Refused('the target has already taken it over');
-    const missing = waitsFor?.(found);
+    if (checkClusterSecured(found, await readKlusterletWork(context, name)) === undefined)
+      throw new MigrationRejectedError('the target has already taken it over');
+    const missing = precondition?.(found);
     if (missing !== undefined) return missing;
-    const copy = await writeCluster(context, refusing(context, found), 'remove');
-    const { ownsAddonConfig, ownsNamespace } = beforeOf(copy);
-    if (ownsAddonConfig === true) await deleteObject(context, await readAddonConfig(context, name));
-    if (ownsNamespace === true) await deleteObject(context, await readNamespace(context, name));
-    await deleteCluster(context, copy, back);
+    const copy = await writeFencedCluster(context, withClientRejected(context, found), 'remove');
+    const { ownsAddonConfig, ownsNamespace } = readRollbackInfo(copy);
+    if (ownsAddonConfig === true) await deleteHubObject(context, await readAddonConfig(context, name));
+    if (ownsNamespace === true) await deleteHubObject(context, await readNamespace(context, name));
+    await deleteManagedCluster(context, copy, back);
   }
-  const left = (await findOwn(context, name)) ?? (await readNamespace(context, name));
-  return left?.metadata.deletionTimestamp === undefined ? undefined : heldBy(left);
+  const remaining = (await findClaimedCluster(context, name)) ?? (await readNamespace(context, name));
+  return remaining?.metadata.deletionTimestamp === undefined ? undefined : describePendingDeletion(remaining);
 }
 
 /** Removes the migration's marks from a migrated cluster. */
-export async function releaseCopy(context: StepContext, name: string): Promise<undefined> {
-  const copy = await findOwn(context, name);
+export async function releaseClusterCopy(context: HubStepContext, name: string): Promise<undefined> {
+  const copy = await findClaimedCluster(context, name);
   if (copy === undefined) return;
-  if (isGuarded(copy)) throw new Refused('the target has not taken over its klusterlet');
-  await writeCluster(context, copy, 'release');
+  if (isAutoImportDisabled(copy))
+    throw new MigrationRejectedError('the target has not taken over its klusterlet');
+  await writeFencedCluster(context, copy, 'release');
 }

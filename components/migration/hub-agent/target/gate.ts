@@ -5,9 +5,9 @@
 import { GROUP } from '../../../../api/core/group.js';
 import { HUB_KINDS, type HubObject, type ManagedCluster } from '../../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS } from '../../../../api/migration/names.js';
-import { firstFive } from '../../../../api/migration/stages.js';
-import { Refused } from '../../../../api/migration/voucher.js';
-import { annotated, objectsOf, type StepContext } from '../hub.js';
+import { formatFirstFive } from '../../../../api/migration/stages.js';
+import { MigrationRejectedError } from '../../../../api/migration/voucher.js';
+import { withHubAnnotations, iterateHubObjects, type HubStepContext } from '../hub.js';
 
 interface Registration {
   featureGates?: { feature: string; mode?: string }[];
@@ -34,14 +34,15 @@ const usersOf = ({ metadata }: ClusterManager): string[] =>
 const gateOf = (manager: ClusterManager): { mode?: string } | undefined =>
   registrationOf(manager).featureGates?.find(({ feature }) => feature === FEATURE);
 
-async function readManager({ kube, name }: StepContext): Promise<ClusterManager> {
+async function readManager({ kube, name }: HubStepContext): Promise<ClusterManager> {
   const manager = await kube.get<ClusterManager>({ ...HUB_KINDS.manager, name: 'cluster-manager' });
-  if (manager === undefined) throw new Refused(`${name} has no ClusterManager cluster-manager`);
+  if (manager === undefined)
+    throw new MigrationRejectedError(`${name} has no ClusterManager cluster-manager`);
   return manager;
 }
 
 /** Returns the ClusterManager with the given users and feature gate mode. Without a mode, the gate is not listed. */
-function configured(
+function withAutoApproval(
   manager: ClusterManager,
   { users, mode }: { users: string[]; mode: string | undefined },
 ): ClusterManager {
@@ -60,27 +61,27 @@ function configured(
  * Returns the reason why the feature gate must stay disabled, if any. Enabling it accepts every cluster that is waiting
  * for acceptance (M3.7).
  */
-export async function objectionToOpening(context: StepContext): Promise<string | undefined> {
+export async function findAutoApprovalBlocker(context: HubStepContext): Promise<string | undefined> {
   if (gateOf(await readManager(context))?.mode === 'Enable') return undefined;
   const { acceptedOn } = CLUSTER_ANNOTATIONS;
   const waiting: string[] = [];
-  for await (const { metadata, spec } of objectsOf<ManagedCluster>(context, HUB_KINDS.cluster))
+  for await (const { metadata, spec } of iterateHubObjects<ManagedCluster>(context, HUB_KINDS.cluster))
     if (spec.hubAcceptsClient !== true && metadata.annotations?.[acceptedOn] === undefined)
       waiting.push(metadata.name);
   if (waiting.length === 0) return undefined;
-  return `automatic approval would also accept ${firstFive(waiting)} on ${context.name}; accept or delete them, or exclude them with annotation ${acceptedOn}`;
+  return `automatic approval would also accept ${formatFirstFive(waiting)} on ${context.name}; accept or delete them, or exclude them with annotation ${acceptedOn}`;
 }
 
 /** Enables automatic approval of a user's certificate signing requests. */
-export async function admitUser(context: StepContext, user: string): Promise<void> {
+export async function addAutoApproveUser(context: HubStepContext, user: string): Promise<void> {
   const manager = await readManager(context);
-  const objection = await objectionToOpening(context);
-  if (objection !== undefined) throw new Refused(objection);
+  const objection = await findAutoApprovalBlocker(context);
+  if (objection !== undefined) throw new MigrationRejectedError(objection);
   const gate = gateOf(manager);
   const users = [...new Set([...(registrationOf(manager).autoApproveUsers ?? []), user])];
   context.signal.throwIfAborted();
   await context.kube.replace(
-    annotated(configured(manager, { users, mode: 'Enable' }), {
+    withHubAnnotations(withAutoApproval(manager, { users, mode: 'Enable' }), {
       [GATE_USERS]: [...new Set([...usersOf(manager), user])].join(','),
       ...(gate?.mode !== 'Enable' && { [GATE]: gate === undefined ? 'opened' : 'enabled' }),
     }),
@@ -88,15 +89,15 @@ export async function admitUser(context: StepContext, user: string): Promise<voi
 }
 
 /** Removes a user from the list. Removing the last migration user restores the feature gate's previous mode. */
-export async function dismissUser(context: StepContext, user: string): Promise<void> {
+export async function removeAutoApproveUser(context: HubStepContext, user: string): Promise<void> {
   const manager = await readManager(context);
   if (!usersOf(manager).includes(user)) return;
   const others = usersOf(manager).filter((other) => other !== user);
   const users = (registrationOf(manager).autoApproveUsers ?? []).filter((other) => other !== user);
-  const note = manager.metadata.annotations?.[GATE];
-  const formerMode = note === 'enabled' ? 'Disable' : undefined;
-  const mode = others.length === 0 && note !== undefined ? formerMode : gateOf(manager)?.mode;
-  const notes =
+  const gateAnnotation = manager.metadata.annotations?.[GATE];
+  const formerMode = gateAnnotation === 'enabled' ? 'Disable' : undefined;
+  const mode = others.length === 0 && gateAnnotation !== undefined ? formerMode : gateOf(manager)?.mode;
+  const annotations =
     others.length === 0 ? { [GATE_USERS]: undefined, [GATE]: undefined } : { [GATE_USERS]: others.join(',') };
-  await context.kube.replace(annotated(configured(manager, { users, mode }), notes));
+  await context.kube.replace(withHubAnnotations(withAutoApproval(manager, { users, mode }), annotations));
 }

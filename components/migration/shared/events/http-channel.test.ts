@@ -1,18 +1,18 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { freePort } from '../../../../runtime/free-port.js';
-import { PeerUnavailable, SendRefused, type Delivery } from './channel.js';
+import { PeerUnavailableError, SendRejectedError, type EventDelivery } from './channel.js';
 import { httpConfigSchema, openHttpChannel } from './http-channel.js';
 
 it('identifies the sender by its token, and distinguishes retryable from permanent errors [M9.2]', async () => {
   const port = await freePort();
   const url = `http://127.0.0.1:${port}/`;
-  const taken: Delivery[] = [];
+  const received: EventDelivery[] = [];
   const channel = await openHttpChannel(
     { host: '127.0.0.1', port, peers: { self: { url, token: 'secret' } } },
     (delivery) =>
       delivery.event?.subject === 'busy'
         ? Promise.reject(new Error('unavailable'))
-        : Promise.resolve(void taken.push(delivery)),
+        : Promise.resolve(void received.push(delivery)),
   );
   onTestFinished(() => channel.close());
   const event = { type: 'test', source: 'a', migrationid: 'id', data: { n: 1 } };
@@ -20,9 +20,9 @@ it('identifies the sender by its token, and distinguishes retryable from permane
     (await fetch(url, { method: 'POST', headers: { authorization: `Bearer ${token}` }, body })).status;
 
   await channel.send('self', event);
-  expect(taken).toMatchObject([{ via: 'self', event }]);
-  await expect(channel.send('self', { ...event, subject: 'busy' })).rejects.toThrow(PeerUnavailable);
-  await expect(channel.send('nobody', event)).rejects.toThrow(SendRefused);
+  expect(received).toMatchObject([{ via: 'self', event }]);
+  await expect(channel.send('self', { ...event, subject: 'busy' })).rejects.toThrow(PeerUnavailableError);
+  await expect(channel.send('nobody', event)).rejects.toThrow(SendRejectedError);
   expect([
     await post('wrong', '{}'),
     await post('secret', 'not JSON'),

@@ -9,12 +9,12 @@ import { z } from 'zod';
 import { listen } from '../../../../runtime/listen.js';
 import {
   MAX_EVENT_BYTES,
-  PeerUnavailable,
-  readEvent,
-  SendRefused,
+  PeerUnavailableError,
+  parseCloudEvent,
+  SendRejectedError,
   toCloudEvent,
-  type Channel,
-  type Receiver,
+  type EventChannel,
+  type EventReceiver,
 } from './channel.js';
 
 /** Schema of the `--http-config` file. */
@@ -38,18 +38,18 @@ export const httpConfigSchema = z.strictObject({
 });
 type HttpConfig = z.infer<typeof httpConfigSchema>;
 
-const ANSWER_MS = 5000;
-const TRY_AGAIN = [408, 425, 429];
+const RESPONSE_TIMEOUT_MS = 5000;
+const RETRYABLE_STATUS_CODES = [408, 425, 429];
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
 
 /** Listens for events from peers, and sends events to them by name. */
 export async function openHttpChannel(
   { host, port, tls, peers }: HttpConfig,
-  receive: Receiver,
-): Promise<Channel> {
+  receive: EventReceiver,
+): Promise<EventChannel> {
   const listener: RequestListener = (incoming, response) => {
-    void take(incoming, peers, receive)
+    void handleRequest(incoming, peers, receive)
       .catch(() => 503)
       .then((code) => response.writeHead(code).end());
   };
@@ -61,22 +61,22 @@ export async function openHttpChannel(
   return {
     async send(to, event) {
       const peer = peers[to];
-      if (peer === undefined) throw new SendRefused(`--http-config has no peer "${to}"`);
+      if (peer === undefined) throw new SendRejectedError(`--http-config has no peer "${to}"`);
       const { headers, body } = HTTP.binary(toCloudEvent(event));
       const options = {
         method: 'POST',
         headers: { ...headers, authorization: `Bearer ${peer.token}` },
         body: String(body),
-        signal: AbortSignal.timeout(ANSWER_MS),
+        signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS),
       };
-      const { statusCode, body: answer } = await request(peer.url, options).catch((error: Error) => {
-        throw new PeerUnavailable(`${to} is not responding: ${error.message}`);
+      const { statusCode, body: responseBody } = await request(peer.url, options).catch((error: Error) => {
+        throw new PeerUnavailableError(`${to} is not responding: ${error.message}`);
       });
-      await answer.dump();
-      if (statusCode >= 500 || TRY_AGAIN.includes(statusCode))
-        throw new PeerUnavailable(`${to} returned ${statusCode}`);
+      await responseBody.dump();
+      if (statusCode >= 500 || RETRYABLE_STATUS_CODES.includes(statusCode))
+        throw new PeerUnavailableError(`${to} returned ${statusCode}`);
       if (statusCode >= 300)
-        throw new SendRefused(`${to} returned ${statusCode}; check its URL and token in --http-config`);
+        throw new SendRejectedError(`${to} returned ${statusCode}; check its URL and token in --http-config`);
     },
     close: () =>
       new Promise((resolve) => {
@@ -87,15 +87,16 @@ export async function openHttpChannel(
 }
 
 /** @returns the status code */
-async function take(
+async function handleRequest(
   incoming: IncomingMessage,
   peers: HttpConfig['peers'],
-  receive: Receiver,
+  receive: EventReceiver,
 ): Promise<number> {
   const { headers, method } = incoming;
-  const shown = digest(headers.authorization ?? '');
+  const presented = digest(headers.authorization ?? '');
   const [via] =
-    Object.entries(peers).find(([, { token }]) => timingSafeEqual(shown, digest(`Bearer ${token}`))) ?? [];
+    Object.entries(peers).find(([, { token }]) => timingSafeEqual(presented, digest(`Bearer ${token}`))) ??
+    [];
   if (via === undefined) return 401;
   if (method !== 'POST') return 405;
   const chunks: Buffer[] = [];
@@ -105,7 +106,7 @@ async function take(
   const isTooLarge = bytes > MAX_EVENT_BYTES;
   const event = isTooLarge
     ? undefined
-    : readEvent(() => HTTP.toEvent({ headers, body: Buffer.concat(chunks).toString() }));
+    : parseCloudEvent(() => HTTP.toEvent({ headers, body: Buffer.concat(chunks).toString() }));
   await receive({ event, via });
   if (event !== undefined) return 202;
   return isTooLarge ? 413 : 400;

@@ -11,8 +11,8 @@ import {
 } from '@platformatic/kafka';
 import type { Logger } from 'pino';
 import { z } from 'zod';
-import { readEvent, toCloudEvent, type Channel, type Receiver } from './channel.js';
-import { createAssembler, type Assembler } from './chunks.js';
+import { parseCloudEvent, toCloudEvent, type EventChannel, type EventReceiver } from './channel.js';
+import { createChunkAssembler, type ChunkAssembler } from './chunks.js';
 
 const file = z
   .string()
@@ -34,30 +34,30 @@ export const kafkaConfigSchema = z.strictObject({
   group: z.string().optional(),
 });
 
-export interface Subscription {
+export interface KafkaSubscription {
   group: string;
   /** Selects from the existing topics. Called periodically. */
   topics(existing: readonly string[]): string[];
   /** Records of other event types are skipped without being parsed. */
   wants(type: string | undefined): boolean;
-  receive: Receiver;
+  receive: EventReceiver;
   log: Logger;
 }
 
 /** A channel that is addressed by topic. */
-export interface KafkaChannel extends Channel {
+export interface KafkaChannel extends EventChannel {
   /** The topics that existed at the last poll. */
   topics(): readonly string[];
 }
 
 const RETRY_MS = 2000;
-const LOOK_MS = 10_000;
+const POLL_MS = 10_000;
 const ALL_REPLICAS = -1;
 
 /** Connects and consumes until the channel is closed. Rejects if no broker responds. */
 export async function openKafkaChannel(
   { brokers, group, ...security }: z.infer<typeof kafkaConfigSchema>,
-  subscription: Subscription,
+  subscription: KafkaSubscription,
 ): Promise<KafkaChannel> {
   const options: BaseOptions = {
     clientId: subscription.group,
@@ -86,7 +86,7 @@ export async function openKafkaChannel(
     const failed = new Promise((_, reject) => consumer.on('error', reject));
     let isOpen = true;
     const changed = async (): Promise<void> => {
-      do await sleep(LOOK_MS, undefined, { signal: closing.signal });
+      do await sleep(POLL_MS, undefined, { signal: closing.signal });
       while (isOpen && (await chosen()).join() === topics.join());
     };
     try {
@@ -141,7 +141,7 @@ async function listTopics(options: BaseOptions): Promise<string[]> {
 }
 
 /** Commits an offset only after the receiver has accepted every record before it. */
-async function consume(consumer: Consumer, topics: string[], subscription: Subscription): Promise<void> {
+async function consume(consumer: Consumer, topics: string[], subscription: KafkaSubscription): Promise<void> {
   const stream = await consumer.consume({
     topics,
     mode: 'committed',
@@ -149,11 +149,11 @@ async function consume(consumer: Consumer, topics: string[], subscription: Subsc
     autocommit: false,
     maxWaitTime: 1000,
   });
-  const assembler = createAssembler();
+  const assembler = createChunkAssembler();
   let committedAt = 0;
   for await (const record of stream) {
     const wasWanted = await deliver(record, assembler, subscription);
-    if (assembler.isWaiting() || (!wasWanted && Date.now() - committedAt < LOOK_MS)) continue;
+    if (assembler.isWaiting() || (!wasWanted && Date.now() - committedAt < POLL_MS)) continue;
     await record.commit();
     committedAt = Date.now();
   }
@@ -161,8 +161,8 @@ async function consume(consumer: Consumer, topics: string[], subscription: Subsc
 
 async function deliver(
   { topic, headers, value }: Message,
-  assembler: Assembler,
-  subscription: Subscription,
+  assembler: ChunkAssembler,
+  subscription: KafkaSubscription,
 ): Promise<boolean> {
   const attributes = Object.fromEntries(
     [...headers].flatMap(([name, text]) =>
@@ -180,7 +180,8 @@ async function deliver(
   if (whole !== 'incomplete')
     await subscription.receive({
       via: topic,
-      event: whole === 'invalid' ? undefined : readEvent(() => ({ ...attributes, data: whole.toString() })),
+      event:
+        whole === 'invalid' ? undefined : parseCloudEvent(() => ({ ...attributes, data: whole.toString() })),
     });
   return true;
 }

@@ -4,13 +4,13 @@ import { group, optional } from '../../../../runtime/options/option.js';
 import { path } from '../../../../runtime/options/types.js';
 
 /** The transport options. They are file paths, because the configuration contains credentials. */
-export const EVENT_TRANSPORTS = group('CloudEvents', {
+export const EVENT_TRANSPORT_OPTIONS = group('CloudEvents', {
   'kafka-config': optional(path, {
-    means: 'JSON file with the Kafka brokers and their credentials',
+    description: 'JSON file with the Kafka brokers and their credentials',
     see: 'hub-migration/cloudevents.md',
   }),
   'http-config': optional(path, {
-    means: "JSON file with the port to listen on and each peer's URL and token",
+    description: "JSON file with the port to listen on and each peer's URL and token",
     see: 'hub-migration/cloudevents.md',
   }),
 });
@@ -28,9 +28,9 @@ export function readTransportConfig<T>(file: string, schema: z.ZodType<T>): T {
   } catch {
     throw new Error(`${file} is not JSON`);
   }
-  const read = schema.safeParse(value);
-  if (read.success) return read.data;
+  const result = schema.safeParse(value);
+  if (result.success) return result.data;
   throw new Error(
-    `${file}: ${read.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`).join('; ')}`,
+    `${file}: ${result.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`).join('; ')}`,
   );
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { crd } from '../../../../api/core/crd.js';
+import { buildCrd } from '../../../../api/core/crd.js';
 import type { KindDescriptor, PrinterColumn } from '../../../../api/core/kind-descriptor.js';
 import { cel } from '../../../../api/core/schema.js';
 import type { Kind } from '../../../../api/task-flow/kind.js';
@@ -47,7 +47,7 @@ const FLOW: PrinterColumn[] = [
 ];
 
 /** Describes an operator's kinds in the form from which CRDs and the reference are generated. */
-export function descriptorsOf({ name, definitions, rescue }: Operator): KindDescriptor[] {
+export function operatorKindDescriptors({ name, definitions, rescue }: Operator): KindDescriptor[] {
   return [...definitions.map(({ kind }) => kind), rescue].map((kind: Kind) => ({
     ...kind,
     word: kind.kind,
@@ -70,13 +70,13 @@ export function descriptorsOf({ name, definitions, rescue }: Operator): KindDesc
 }
 
 /** Builds the CustomResourceDefinitions of an operator. */
-export const crdsOf = (operator: Operator): TypedObject[] =>
-  descriptorsOf(operator).map((descriptor) => {
-    const made = crd(descriptor) as TypedObject;
+export const buildOperatorCrds = (operator: Operator): TypedObject[] =>
+  operatorKindDescriptors(operator).map((descriptor) => {
+    const base = buildCrd(descriptor) as TypedObject;
     return {
-      ...made,
+      ...base,
       metadata: {
-        ...made.metadata,
+        ...base.metadata,
         labels: { [KIT_LABEL]: descriptor.kind === operator.rescue.kind ? 'rescue' : 'flows' },
       },
     };

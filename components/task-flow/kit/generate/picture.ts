@@ -5,7 +5,7 @@ const taskText = (task: AnyTask): string =>
   task.sort === 'each' ? `${task.name} (for each: ${task.tasks.map(taskText).join(', ')})` : task.name;
 
 /** Renders the statuses of a kind as a Mermaid diagram, and its flows as a table. */
-export function flowsSection({ kind, flows, idle, initial, deletion }: Definition): string {
+export function renderFlowsSection({ kind, flows, idle, initial, deletion }: Definition): string {
   const id = (status: string): string => `s${kind.statuses.indexOf(status)}`;
   const rows = flows.map((flow) => ({
     ...flow,

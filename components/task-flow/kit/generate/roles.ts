@@ -1,7 +1,7 @@
 /** Generates an operator's RBAC from the kinds that its definitions own, write, read and watch. */
 import type { ResourceType } from '../../../../api/task-flow/kind.js';
 import type { Operator } from '../../../../api/task-flow/operator.js';
-import { installationName } from '../../../../crd-bridge/task-flow/review.js';
+import { operatorInstallationName } from '../../../../crd-bridge/task-flow/review.js';
 import type { TypedObject } from '../../../../kube/object.js';
 
 const RBAC = 'rbac.authorization.k8s.io';
@@ -26,21 +26,21 @@ function rulesFor(types: readonly ResourceType[], verbs: string[], subresource =
 }
 
 /** Builds ServiceAccounts and roles for the bridge and the worker. Only the bridge may write status. */
-export function rolesOf(operator: Operator, namespace: string): TypedObject[] {
+export function buildOperatorRbac(operator: Operator, namespace: string): TypedObject[] {
   const { definitions, rescue, replaces } = operator;
-  const name = installationName(operator);
+  const name = operatorInstallationName(operator);
   const kinds = definitions.map(({ kind }) => kind);
   const all = (field: 'owns' | 'writes' | 'reads'): ResourceType[] =>
     definitions.flatMap((definition) => definition[field] ?? []);
   const watched = definitions.flatMap(({ watch = [] }) => watch.map(({ type }) => type));
-  const both = [
+  const commonRules = [
     rule('', ['namespaces'], ['get'], 'kube-system'),
     ...(replaces?.lease === undefined
       ? []
       : [rule('coordination.k8s.io', ['leases'], ['get'], replaces.lease.name)]),
   ];
-  const grant = (half: string, kind: 'Role' | 'ClusterRole', rules: object[]): TypedObject[] => {
-    const metadata = { name: `${name}-${half}`, ...(kind === 'Role' && { namespace }) };
+  const grant = (component: string, kind: 'Role' | 'ClusterRole', rules: object[]): TypedObject[] => {
+    const metadata = { name: `${name}-${component}`, ...(kind === 'Role' && { namespace }) };
     return [
       { apiVersion: `${RBAC}/v1`, kind, metadata, rules },
       {
@@ -53,13 +53,13 @@ export function rolesOf(operator: Operator, namespace: string): TypedObject[] {
     ];
   };
   return [
-    ...['bridge', 'worker'].map((half) => ({
+    ...['bridge', 'worker'].map((component) => ({
       apiVersion: 'v1',
       kind: 'ServiceAccount',
-      metadata: { name: `${name}-${half}`, namespace },
+      metadata: { name: `${name}-${component}`, namespace },
     })),
     ...grant('bridge', 'ClusterRole', [
-      ...both,
+      ...commonRules,
       ...rulesFor([...kinds, rescue, ...all('owns'), ...watched], ['get', 'list', 'watch']),
       ...rulesFor([...kinds, rescue], ['patch']),
       ...rulesFor([...kinds, rescue], ['patch'], '/status'),
@@ -73,7 +73,7 @@ export function rolesOf(operator: Operator, namespace: string): TypedObject[] {
       rule('', ['secrets'], ['get', 'update'], `${name}-tls`),
     ]),
     ...grant('worker', 'ClusterRole', [
-      ...both,
+      ...commonRules,
       ...rulesFor([...kinds, ...all('reads'), ...watched], ['get', 'list']),
       ...rulesFor([...all('owns'), ...all('writes')], ['get', 'list', 'create', 'patch', 'delete']),
     ]),

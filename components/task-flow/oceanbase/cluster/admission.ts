@@ -1,9 +1,9 @@
 /** Defaulting and validation for OBCluster (F7.2). */
 import type { Resource, SpecOf, Violation } from 'drover/operator';
-import { annotationOf } from '../family.js';
+import { getOceanbaseAnnotation } from '../family.js';
 import type { OBCluster } from '../kinds/cluster.js';
-import { amountOf } from '../kinds/shared.js';
-import { distinct, rule, unchanged, unsupported } from '../rules.js';
+import { quantityToNumber } from '../kinds/shared.js';
+import { requireDistinct, violationUnless, requireUnchanged, rejectUnsupported } from '../rules.js';
 
 type Spec = SpecOf<typeof OBCluster>;
 type Metadata = Resource['metadata'];
@@ -18,13 +18,13 @@ const MAX_NAME = 48;
 
 export function defaults(spec: Spec): Spec {
   const { resource, storage } = spec.observer;
-  const data = amountOf(storage.dataStorage.size) / GIB;
+  const data = quantityToNumber(storage.dataStorage.size) / GIB;
   const values = {
-    memory_limit: `${Math.floor((amountOf(resource.memory) * 0.9) / MIB)}M`,
+    memory_limit: `${Math.floor((quantityToNumber(resource.memory) * 0.9) / MIB)}M`,
     datafile_maxsize: `${Math.floor(data * 0.95)}G`,
     datafile_next: `${Math.floor(data * 0.1)}G`,
     enable_syslog_recycle: 'true',
-    max_syslog_file_count: String(Math.floor((amountOf(storage.logStorage.size) * 0.4) / GIB)),
+    max_syslog_file_count: String(Math.floor((quantityToNumber(storage.logStorage.size) * 0.4) / GIB)),
     ...Object.fromEntries(spec.parameters?.map(({ name, value }) => [name, value]) ?? []),
   };
   const secret = (user: 'proxyro' | 'monitor' | 'operator'): string =>
@@ -48,46 +48,50 @@ export function validate(spec: Spec, metadata: Metadata): Violation[] {
   const servers = topology.reduce((sum, { replica }) => sum + replica, 0);
   const classes = new Set(VOLUMES.map((volume) => observer.storage[volume].storageClass));
   return [
-    ...rule(
+    ...violationUnless(
       metadata.name.length <= MAX_NAME,
       'metadata.name',
       `has ${metadata.name.length} characters; at most ${MAX_NAME} are allowed`,
     ),
-    ...rule(spec.userSecrets.root !== '', 'spec.userSecrets.root', 'is empty; it must name a Secret'),
-    ...distinct(
+    ...violationUnless(
+      spec.userSecrets.root !== '',
+      'spec.userSecrets.root',
+      'is empty; it must name a Secret',
+    ),
+    ...requireDistinct(
       topology.map(({ zone }) => zone),
       (index) => `spec.topology[${index}].zone`,
     ),
     ...topology.flatMap(({ zone, k8sCluster }, index) => {
       const name = `${spec.clusterName}-${spec.clusterId}-${zone}`;
       return [
-        ...rule(
+        ...violationUnless(
           name.length <= MAX_ZONE_NAME && /^[a-z][-a-z0-9]*[a-z0-9]$/.test(name),
           `spec.topology[${index}].zone`,
           `results in the name "${name}"; at most ${MAX_ZONE_NAME} lowercase letters, digits and "-" are allowed`,
         ),
-        ...unsupported(k8sCluster, `spec.topology[${index}].k8sCluster`),
+        ...rejectUnsupported(k8sCluster, `spec.topology[${index}].k8sCluster`),
       ];
     }),
     ...parameters.flatMap(({ name }, index) =>
-      rule(
+      violationUnless(
         /^[_a-z0-9]*[a-z0-9]$/.test(name),
         `spec.parameters[${index}].name`,
         `is "${name}"; only lowercase letters, digits and "_" are allowed`,
       ),
     ),
-    ...rule(
-      annotationOf({ metadata }, 'mode') !== 'standalone' || servers === 1,
+    ...violationUnless(
+      getOceanbaseAnnotation({ metadata }, 'mode') !== 'standalone' || servers === 1,
       'spec.topology',
       `has ${servers} servers; standalone mode allows only one`,
     ),
-    ...rule(
-      annotationOf({ metadata }, 'single-pvc') !== 'true' || classes.size === 1,
+    ...violationUnless(
+      getOceanbaseAnnotation({ metadata }, 'single-pvc') !== 'true' || classes.size === 1,
       'spec.observer.storage',
       `has ${classes.size} storage classes; single-pvc allows only one`,
     ),
-    ...unsupported(
-      annotationOf({ metadata }, 'source-cluster-address'),
+    ...rejectUnsupported(
+      getOceanbaseAnnotation({ metadata }, 'source-cluster-address'),
       'metadata.annotations.source-cluster-address',
     ),
     ...checkSizes(spec),
@@ -99,20 +103,20 @@ function checkSizes({ observer: { resource, storage }, parameters }: Spec): Viol
     parameters?.find(({ name }) => name === parameter)?.value ?? '0';
   // OceanBase uses binary units but writes them without the "i".
   const bytesOf = (parameter: string): number =>
-    amountOf(
+    quantityToNumber(
       valueOf(parameter)
         .toUpperCase()
         .replace(/([KMGTP])I?B?$/, '$1i'),
     );
   const atLeast = (path: string, value: number | string, bytes: number): Violation[] =>
-    rule(
-      amountOf(value) >= bytes,
+    violationUnless(
+      quantityToNumber(value) >= bytes,
       `spec.observer.${path}`,
       `is ${value}; at least ${Math.ceil(bytes / GIB)}Gi is required`,
     );
   const within = (parameter: string, value: number | string): Violation[] =>
-    rule(
-      bytesOf(parameter) <= amountOf(value),
+    violationUnless(
+      bytesOf(parameter) <= quantityToNumber(value),
       'spec.parameters',
       `${parameter} is "${valueOf(parameter)}"; it must be a size of at most ${value}`,
     );
@@ -128,4 +132,4 @@ function checkSizes({ observer: { resource, storage }, parameters }: Spec): Viol
 }
 
 export const validateChange = (spec: Spec, old: Spec): Violation[] =>
-  unchanged(spec, old, ['clusterName', 'clusterId']);
+  requireUnchanged(spec, old, ['clusterName', 'clusterId']);

@@ -11,8 +11,14 @@ import {
   Service,
 } from 'drover/operator';
 import type { Attempt, Pending } from 'drover/operator';
-import { connect, ensureUser, isBootstrapped, passwordIn, unless } from '../database/session.js';
-import { allAre, annotationOf, isSound, shownAddress } from '../family.js';
+import {
+  connectAsSysRoot,
+  ensureUser,
+  isBootstrapped,
+  readPassword,
+  ignoreFailures,
+} from '../database/session.js';
+import { allHaveStatus, getOceanbaseAnnotation, isViableServer, serverAddress } from '../family.js';
 import { OBCluster, OBServer, OBZone } from '../kinds/cluster.js';
 import { claimSpec, PORTS } from '../server/manifests.js';
 
@@ -24,7 +30,7 @@ const MIN_VERSIONS: Record<string, string> = { standalone: '4.2.0.0', service: '
  * Runs a command in the cluster's image. The Job's name is derived from the idempotency key, so a repeated attempt
  * finds the same Job and a retry creates a new one.
  */
-async function check(
+async function runCheckJob(
   c: Attempt<typeof OBCluster>,
   command: string[],
   mountPath?: string,
@@ -61,12 +67,12 @@ async function check(
   return undefined;
 }
 
-export const checkImage = task('check image ready', { deadline: '2h', run: (c) => check(c, ['true']) });
+export const checkImage = task('check image ready', { deadline: '2h', run: (c) => runCheckJob(c, ['true']) });
 
 export const checkEnvironment = task('check environment', {
   deadline: '2h',
   run: (c) =>
-    check(
+    runCheckJob(
       c,
       ['/home/admin/oceanbase/bin/oceanbase-helper', 'env-check', 'storage', '/home/admin/data-log'],
       '/home/admin/data-log',
@@ -75,7 +81,7 @@ export const checkEnvironment = task('check environment', {
 
 export const checkMode = wait('check cluster mode', {
   until({ object, spec }) {
-    const mode = annotationOf(object, 'mode') ?? '';
+    const mode = getOceanbaseAnnotation(object, 'mode') ?? '';
     const needed = MIN_VERSIONS[mode];
     const version = /:(\d+(?:\.\d+){3})/.exec(spec.observer.image)?.[1];
     if (
@@ -102,7 +108,7 @@ export const createSecrets = task('check and create user secrets', {
         });
     }
     for (const [user, name] of Object.entries(userSecrets)) {
-      if ((await unless(['SecretNotFound'], passwordIn(c, name))) === undefined)
+      if ((await ignoreFailures(['SecretNotFound'], readPassword(c, name))) === undefined)
         return pending(`spec.userSecrets.${user} is "${name}"; create that Secret with the key "password"`, {
           reason: 'SecretNotFound',
         });
@@ -112,21 +118,21 @@ export const createSecrets = task('check and create user secrets', {
 });
 
 export const waitZonesBootstrapReady = wait('wait obzone bootstrap ready', {
-  until: async (c) => allAre(await c.children(OBZone), 'bootstrap ready', 'running'),
+  until: async (c) => allHaveStatus(await c.children(OBZone), 'bootstrap ready', 'running'),
 });
 
 export const bootstrap = task('bootstrap', {
   deadline: '35m',
   async run(c) {
-    const db = await connect(c, c.name);
+    const db = await connectAsSysRoot(c, c.name);
     if (await isBootstrapped(db)) return undefined;
     const servers = [];
     for (const { metadata, spec } of await c.children(OBZone)) {
       const first = (await c.list(OBServer, { 'ref-uid': metadata.uid ?? '' })).find(
-        (server) => isSound(server) && server.status?.ready === true && shownAddress(server) !== '',
+        (server) => isViableServer(server) && server.status?.ready === true && serverAddress(server) !== '',
       );
       if (first === undefined) return pending(`${metadata.name} has no ready server`);
-      servers.push({ zone: spec.topology.zone, address: shownAddress(first) });
+      servers.push({ zone: spec.topology.zone, address: serverAddress(first) });
     }
     return db.run(c, 'bootstrap', { servers });
   },
@@ -134,14 +140,14 @@ export const bootstrap = task('bootstrap', {
 
 export const createUsers = task('create users', {
   async run(c) {
-    const db = await connect(c, c.name);
+    const db = await connectAsSysRoot(c, c.name);
     for (const user of USERS) await ensureUser(c, db, user, c.spec.userSecrets[user]);
   },
 });
 
 export const createService = task('create obcluster service', {
   async run(c) {
-    if (annotationOf(c.object, 'mode') !== 'standalone') return;
+    if (getOceanbaseAnnotation(c.object, 'mode') !== 'standalone') return;
     await c.ensure(Service, {
       metadata: { name: `${c.name}-standalone-svc` },
       spec: { selector: { 'ref-obcluster': c.name }, ports: PORTS },

@@ -7,8 +7,8 @@ import {
   Secret,
   Service,
 } from 'drover/operator';
-import { connect } from '../database/session.js';
-import { MAX_RETRY, NOTHING_TO_DO, zoneInUse } from '../family.js';
+import { connectAsSysRoot } from '../database/session.js';
+import { MAX_RETRY, NO_OP_TASK, zoneInUse } from '../family.js';
 import { OBCluster, OBParameter, OBZone } from '../kinds/cluster.js';
 import * as admission from './admission.js';
 import * as b from './bootstrap-tasks.js';
@@ -16,9 +16,9 @@ import { parameterDifferences, zoneDifferences } from './differences.js';
 import * as t from './tasks.js';
 
 const { task, flow } = builders(OBCluster);
-const createNamespace = task('check and create ns', NOTHING_TO_DO);
-const annotate = task('annotate obcluster', NOTHING_TO_DO);
-const optimize = task('optimize cluster by scenario', NOTHING_TO_DO);
+const createNamespace = task('check and create ns', NO_OP_TASK);
+const annotate = task('annotate obcluster', NO_OP_TASK);
+const optimize = task('optimize cluster by scenario', NO_OP_TASK);
 
 export const cluster = defineResource(OBCluster, {
   initial: 'new',
@@ -32,12 +32,12 @@ export const cluster = defineResource(OBCluster, {
   async observe(c) {
     const [children, parameters] = await Promise.all([c.children(OBZone), c.children(OBParameter)]);
     const zones = zoneDifferences(c.spec, children);
-    const pools = zones.surplus.length === 0 ? [] : await (await connect(c, c.name)).list('pools');
+    const pools = zones.surplus.length === 0 ? [] : await (await connectAsSysRoot(c, c.name)).list('pools');
     return {
       facts: {
         zones,
         parameters: parameterDifferences(c.spec, parameters),
-        inTheWay: pools.find(({ zone }) => zones.surplus.some(({ spec }) => spec.topology.zone === zone)),
+        blockingPool: pools.find(({ zone }) => zones.surplus.some(({ spec }) => spec.topology.zone === zone)),
       },
       status: {
         image: children[0]?.spec.observerTemplate.image ?? c.spec.observer.image,
@@ -49,13 +49,13 @@ export const cluster = defineResource(OBCluster, {
       },
     };
   },
-  select({ facts: { zones, parameters, inTheWay } }) {
+  select({ facts: { zones, parameters, blockingPool } }) {
     if (zones.unsupported.length > 0)
       return pending(`changing ${zones.unsupported.join(', ')} is not supported; revert the change`, {
         reason: 'UnsupportedChange',
       });
     if (zones.missing.length > 0) return 'add obzone';
-    if (inTheWay !== undefined) return zoneInUse(inTheWay);
+    if (blockingPool !== undefined) return zoneInUse(blockingPool);
     if (zones.surplus.length > 0) return 'delete obzone';
     if (zones.moved.length > 0) return 'rolling update observers';
     if (zones.resized.length > 0) return 'modify obzone replica';

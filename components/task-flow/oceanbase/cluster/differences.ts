@@ -4,7 +4,7 @@ import { isGoing } from 'drover/operator';
 import type { ObjectOf, SpecOf } from 'drover/operator';
 import { storageClassesOf } from '../family.js';
 import type { OBCluster, OBParameter, OBZone } from '../kinds/cluster.js';
-import { amountOf } from '../kinds/shared.js';
+import { quantityToNumber } from '../kinds/shared.js';
 
 type Spec = SpecOf<typeof OBCluster>;
 type Zone = ObjectOf<typeof OBZone>;
@@ -31,18 +31,18 @@ const fixedFields = ({
   'spec.clusterName': clusterName,
   'spec.clusterId': clusterId || 0,
   'spec.observer.image': image,
-  'spec.observer.resource.cpu': amountOf(resource.cpu),
-  'spec.observer.resource.memory': amountOf(resource.memory),
+  'spec.observer.resource.cpu': quantityToNumber(resource.cpu),
+  'spec.observer.resource.memory': quantityToNumber(resource.memory),
   ...Object.fromEntries(
     Object.entries(storage).map(([volume, { size }]) => [
       `spec.observer.storage.${volume}.size`,
-      amountOf(size),
+      quantityToNumber(size),
     ]),
   ),
   'spec.monitor': monitorTemplate && [
     monitorTemplate.image,
-    amountOf(monitorTemplate.resource.cpu),
-    amountOf(monitorTemplate.resource.memory),
+    quantityToNumber(monitorTemplate.resource.cpu),
+    quantityToNumber(monitorTemplate.resource.memory),
   ],
   'spec.backupVolume': backupVolume,
 });

@@ -1,8 +1,8 @@
 /** Tasks that reconcile a cluster's zones and parameters with its spec. */
 import { builders, isGoing, pending, refOf } from 'drover/operator';
 import type { Look, Pending, Ref } from 'drover/operator';
-import { connect } from '../database/session.js';
-import { allAre, FINALIZERS, inheritedFrom } from '../family.js';
+import { connectAsSysRoot } from '../database/session.js';
+import { allHaveStatus, FINALIZERS, inheritedAnnotations } from '../family.js';
 import { OBCluster, OBParameter, OBServer, OBZone } from '../kinds/cluster.js';
 import { isOutdated } from '../zone/plans.js';
 import { parameterDifferences, zoneDifferences } from './differences.js';
@@ -13,14 +13,14 @@ const { task, wait, each } = builders(OBCluster);
 
 const differences = async (c: Context): Promise<ZoneDifferences> =>
   zoneDifferences(c.spec, await c.children(OBZone));
-const stayingZones = async (c: Context) => (await c.children(OBZone)).filter((zone) => !isGoing(zone));
+const remainingZones = async (c: Context) => (await c.children(OBZone)).filter((zone) => !isGoing(zone));
 
 /**
  * Excludes zones that have a pool, because they could never be emptied. `select` checks this too, but the spec may have
  * changed since then.
  */
 export async function planDeletion(c: Context): Promise<{ delete: Ref[] }> {
-  const inUse = (await (await connect(c, c.name)).list('pools')).map(({ zone }) => zone);
+  const inUse = (await (await connectAsSysRoot(c, c.name)).list('pools')).map(({ zone }) => zone);
   return {
     delete: (await differences(c)).surplus
       .filter(({ spec }) => !inUse.includes(spec.topology.zone))
@@ -30,14 +30,14 @@ export async function planDeletion(c: Context): Promise<{ delete: Ref[] }> {
 
 /** Checks the servers directly, because a zone reports `running` until it has observed its new spec. */
 async function serversMatch(c: Context): Promise<true | Pending> {
-  for (const { metadata, spec } of await stayingZones(c)) {
+  for (const { metadata, spec } of await remainingZones(c)) {
     const servers = await c.list(OBServer, { 'ref-uid': metadata.uid ?? '' });
-    const fit = servers.filter(
+    const upToDate = servers.filter(
       (server) => server.status?.status === 'running' && !isOutdated(server, spec),
     ).length;
-    if (fit !== spec.topology.replica || servers.length !== fit)
+    if (upToDate !== spec.topology.replica || servers.length !== upToDate)
       return pending(
-        `${metadata.name} has ${servers.length} servers, of which ${fit} are running and up to date; ${spec.topology.replica} are desired`,
+        `${metadata.name} has ${servers.length} servers, of which ${upToDate} are running and up to date; ${spec.topology.replica} are desired`,
       );
   }
   return true;
@@ -51,7 +51,7 @@ export const createZones = task('create obzone', {
         metadata: {
           name,
           labels: { 'ref-obcluster': c.name },
-          annotations: inheritedFrom(c.object),
+          annotations: inheritedAnnotations(c.object),
           finalizers: [FINALIZERS.zone],
         },
         spec,
@@ -62,7 +62,7 @@ export const createZones = task('create obzone', {
 
 export const waitZonesRunning = wait('wait obzone running', {
   async until(c) {
-    const running = allAre(await stayingZones(c), 'running');
+    const running = allHaveStatus(await remainingZones(c), 'running');
     return running === true ? serversMatch(c) : running;
   },
 });
@@ -70,11 +70,11 @@ export const waitZonesRunning = wait('wait obzone running', {
 export const modifySysReplicas = task<{ delete: Ref[] }>('modify sys tenant replica', {
   deadline: '24h',
   async run(c) {
-    const zones = (await stayingZones(c)).filter(
+    const zones = (await remainingZones(c)).filter(
       ({ metadata }) => !c.plan.delete.some(({ uid }) => uid === metadata.uid),
     );
     const locality = zones.map(({ spec }) => `FULL{1}@${spec.topology.zone}`).join();
-    const db = await connect(c, c.name);
+    const db = await connectAsSysRoot(c, c.name);
     if ((await db.list('tenants')).find(({ name }) => name === 'sys')?.locality !== locality)
       await db.run(c, 'alter tenant', { name: 'sys', locality });
   },
@@ -88,7 +88,7 @@ export const deleteZones = task<{ delete: Ref[] }>('delete obzone', {
 
 export const waitZonesDeleted = wait('wait obzone deleted', {
   deadline: '168h',
-  until: async (c) => allAre((await c.children(OBZone)).filter(isGoing)),
+  until: async (c) => allHaveStatus((await c.children(OBZone)).filter(isGoing)),
 });
 
 export const modifyReplicas = task('modify obzone replica', {

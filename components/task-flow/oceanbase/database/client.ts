@@ -22,7 +22,7 @@ export interface DatabaseClient {
     signal: AbortSignal,
   ): Promise<unknown>;
   /** How long a switchover waits for either side before it reverts, in milliseconds. */
-  patienceMs: number;
+  switchoverTimeoutMs: number;
   /** How long a statement can still take effect after it was sent, in milliseconds. */
   statementMs: number;
 }
@@ -38,32 +38,32 @@ export const Database: Peer<DatabaseClient> = (env) => {
     return value * 1000;
   };
   return {
-    patienceMs: ms('OCEANBASE_SWITCH_SECONDS', 81),
+    switchoverTimeoutMs: ms('OCEANBASE_SWITCH_SECONDS', 81),
     statementMs: ms('OCEANBASE_STATEMENT_SECONDS', 600),
     async send(call, signal) {
-      const answer = await post(
+      const result = await post(
         `${url}/sql`,
         call,
         signal,
         call.key === undefined ? TIMEOUT_MS.read : TIMEOUT_MS.write,
       );
       signal.throwIfAborted();
-      if (answer === undefined)
+      if (result === undefined)
         throw unreachable(
           `the database of OBCluster "${call.cluster.split('/')[1] ?? ''}" is not responding`,
         );
-      if (answer.error === undefined) return answer.rows;
-      const message = `${call.statement}: ${answer.error.message}`;
+      if (result.error === undefined) return result.rows;
+      const message = `${call.statement}: ${result.error.message}`;
       // Either a server has only just started, or an earlier attempt's statement arrived between this attempt's read
       // and its write.
-      throw ['ServerDown', 'AlreadyExists'].includes(answer.error.code)
+      throw ['ServerDown', 'AlreadyExists'].includes(result.error.code)
         ? transient(message)
-        : failed(answer.error.code, message);
+        : failed(result.error.code, message);
     },
   };
 };
 
-interface Answer {
+interface SqlResponse {
   rows?: unknown;
   error?: { code: string; message: string };
 }
@@ -73,7 +73,7 @@ async function post(
   body: object,
   signal: AbortSignal,
   timeoutMs: number,
-): Promise<Answer | undefined> {
+): Promise<SqlResponse | undefined> {
   signal.throwIfAborted();
   const request = new AbortController();
   const abort = (): void => request.abort();
@@ -81,8 +81,8 @@ async function post(
   signal.addEventListener('abort', abort);
   try {
     const response = await fetch(url, { method: 'POST', body: JSON.stringify(body), signal: request.signal });
-    const answer = (await response.json()) as Answer;
-    return response.ok ? answer : undefined;
+    const result = (await response.json()) as SqlResponse;
+    return response.ok ? result : undefined;
   } catch {
     return undefined;
   } finally {

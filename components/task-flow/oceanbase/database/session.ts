@@ -17,7 +17,7 @@ export interface Session {
 }
 
 /** Reads the password from a Secret. Returns an empty string if no Secret is named. */
-export async function passwordIn(c: Look, secret: string | undefined): Promise<string> {
+export async function readPassword(c: Look, secret: string | undefined): Promise<string> {
   if (!secret) return '';
   const password = (await c.get(Secret, secret))?.data?.password;
   if (password === undefined)
@@ -30,7 +30,7 @@ export const databaseId = ({ metadata }: ObjectOf<typeof OBCluster>): string =>
   [metadata.namespace, metadata.name, metadata.uid].join('/');
 
 /** Creates a session for the given login. */
-export function sessionOf(c: Look, login: Login): Session {
+export function createSession(c: Look, login: Login): Session {
   const database = c.use(Database);
   return {
     login,
@@ -47,35 +47,36 @@ export function sessionOf(c: Look, login: Login): Session {
 }
 
 /** Creates a session as root of the `sys` tenant. */
-export async function connect(c: Look, clusterName: string): Promise<Session> {
+export async function connectAsSysRoot(c: Look, clusterName: string): Promise<Session> {
   const cluster = await c.get(OBCluster, clusterName);
   if (cluster === undefined)
     throw failed('ClusterNotFound', `OBCluster "${clusterName}" not found in this namespace`);
-  return sessionOf(c, {
+  return createSession(c, {
     cluster: databaseId(cluster),
     tenant: 'sys',
     user: 'root',
-    password: await passwordIn(c, cluster.spec.userSecrets.root),
+    password: await readPassword(c, cluster.spec.userSecrets.root),
   });
 }
 
 /** Resolves to the result, or to undefined if it fails with one of the given reasons. */
-export const unless = <T>(reasons: readonly string[], answer: Promise<T>): Promise<T | undefined> =>
-  answer.catch((error: unknown) => {
+export const ignoreFailures = <T>(reasons: readonly string[], result: Promise<T>): Promise<T | undefined> =>
+  result.catch((error: unknown) => {
     if (error instanceof TaskError && reasons.includes(error.reason)) return undefined;
     throw error;
   });
 
 /** Lists the rows of a table. Returns no rows before the cluster is bootstrapped. */
-export const rowsOf = async <T extends keyof Tables>(db: Session, table: T): Promise<Tables[T][]> =>
-  (await unless(['NotBootstrapped'], db.list(table))) ?? [];
+export const listRows = async <T extends keyof Tables>(db: Session, table: T): Promise<Tables[T][]> =>
+  (await ignoreFailures(['NotBootstrapped'], db.list(table))) ?? [];
 
 /** Whether the database itself reports that it is bootstrapped. */
-export const isBootstrapped = async (db: Session): Promise<boolean> => (await rowsOf(db, 'zones')).length > 0;
+export const isBootstrapped = async (db: Session): Promise<boolean> =>
+  (await listRows(db, 'zones')).length > 0;
 
 /** Whether a login is accepted. */
 export const canLogIn = async (db: Session): Promise<boolean> =>
-  (await unless(['AccessDenied'], db.list('users'))) !== undefined;
+  (await ignoreFailures(['AccessDenied'], db.list('users'))) !== undefined;
 
 /** Creates a user unless it exists. */
 export async function ensureUser(
@@ -85,5 +86,5 @@ export async function ensureUser(
   secret: string | undefined,
 ): Promise<void> {
   if (secret && !(await db.list('users')).includes(user))
-    await db.run(c, 'create user', { user, password: await passwordIn(c, secret) });
+    await db.run(c, 'create user', { user, password: await readPassword(c, secret) });
 }

@@ -1,6 +1,6 @@
 /** OBCluster and the kinds that make up a cluster. */
 import { defineKind, z } from 'drover/operator';
-import { API, column, open, quantity, setting, text } from './shared.js';
+import { API, column, passthroughObject, quantity, nameValueSchema, text } from './shared.js';
 
 const resource = z
   .object({ cpu: quantity('CPU.').optional(), memory: quantity('Memory.') })
@@ -20,7 +20,7 @@ const template = z
         logStorage: volume.describe('Volume for log files.'),
       })
       .describe("The server's volumes."),
-    podFields: open('Additional fields, labels and annotations for new Pods.').optional(),
+    podFields: passthroughObject('Additional fields, labels and annotations for new Pods.').optional(),
   })
   .describe('Template for each server.');
 const monitor = z
@@ -34,7 +34,7 @@ const identity = {
 };
 const podOptions = {
   backupVolume: z
-    .object({ volume: open('A Pod volume.') })
+    .object({ volume: passthroughObject('A Pod volume.') })
     .describe('Backup volume, mounted in each new server.')
     .optional(),
   serviceAccount: text('The ServiceAccount of the Pods.').default('default'),
@@ -42,8 +42,11 @@ const podOptions = {
 const placement = {
   zone: text('The name of the zone.'),
   nodeSelector: z.record(z.string(), z.string()).describe('Node selector, as in a Pod spec.').optional(),
-  affinity: open('Affinity, as in a Pod spec.').optional(),
-  tolerations: z.array(open('A toleration.')).describe('Tolerations, as in a Pod spec.').optional(),
+  affinity: passthroughObject('Affinity, as in a Pod spec.').optional(),
+  tolerations: z
+    .array(passthroughObject('A toleration.'))
+    .describe('Tolerations, as in a Pod spec.')
+    .optional(),
   k8sCluster: text('Not supported.').optional(),
 };
 const topology = z
@@ -57,7 +60,7 @@ const topology = z
 const image = text('The image that is running.').default('');
 const clusterName = column('ClusterName', '.spec.clusterName');
 
-export type Template = z.infer<typeof template>;
+export type ServerTemplate = z.infer<typeof template>;
 
 export const OBCluster = defineKind({
   ...API,
@@ -68,7 +71,7 @@ export const OBCluster = defineKind({
     ...podOptions,
     observer: template,
     monitor,
-    parameters: z.array(setting).describe('Database parameters.').optional(),
+    parameters: z.array(nameValueSchema).describe('Database parameters.').optional(),
     topology: z.array(topology).min(1).describe("The cluster's zones."),
     userSecrets: z
       .object({
@@ -86,7 +89,7 @@ export const OBCluster = defineKind({
       .array(z.object({ zone: text('Name of the OBZone.'), status: text('Status of the OBZone.') }))
       .default([])
       .describe("The cluster's zones."),
-    parameters: z.array(setting).default([]).describe('The parameters that have an OBParameter.'),
+    parameters: z.array(nameValueSchema).default([]).describe('The parameters that have an OBParameter.'),
   }),
   statuses: [
     'new',
@@ -175,11 +178,11 @@ export const OBParameter = defineKind({
     ...identity,
     tenantName: text('Not supported.').optional(),
     tenantId: z.int().describe('Not supported.').optional(),
-    parameter: setting.describe('The parameter and its desired value.'),
+    parameter: nameValueSchema.describe('The parameter and its desired value.'),
   }),
   status: z.object({
     parameter: z
-      .array(setting.extend({ zone: text('The zone.'), server: text('The server.') }))
+      .array(nameValueSchema.extend({ zone: text('The zone.'), server: text('The server.') }))
       .default([])
       .describe("The parameter's value on each server."),
   }),

@@ -10,7 +10,7 @@ const QUANTITY = /^(\d+(?:\.\d+)?)(m|[kMGTP]|[KMGTP]i)?$/;
 export const text = (description: string): z.ZodString => z.string().describe(description);
 
 /** An object that is passed through unchanged. */
-export const open = (description: string): z.ZodType<Record<string, unknown>> =>
+export const passthroughObject = (description: string): z.ZodType<Record<string, unknown>> =>
   z.looseObject({}).meta(OPEN).describe(description);
 
 export const quantity = (description: string): z.ZodType<number | string> =>
@@ -20,7 +20,7 @@ export const quantity = (description: string): z.ZodType<number | string> =>
     .describe(description);
 
 /** Parses a Kubernetes quantity. */
-export function amountOf(value: number | string = 0): number {
+export function quantityToNumber(value: number | string = 0): number {
   const [, digits, suffix] = QUANTITY.exec(String(value)) ?? [];
   if (suffix === undefined) return Number(value);
   if (suffix === 'm') return Number(digits) / 1000;
@@ -30,7 +30,10 @@ export function amountOf(value: number | string = 0): number {
   );
 }
 
-export const setting = z.object({ name: text('Name of the setting.'), value: text('Value of the setting.') });
+export const nameValueSchema = z.object({
+  name: text('Name of the setting.'),
+  value: text('Value of the setting.'),
+});
 
 export const column = (name: string, jsonPath: string): NonNullable<Kind['columns']>[number] => ({
   name,

@@ -1,6 +1,6 @@
 /** Tenants and tenant operations. */
 import { defineKind, z } from 'drover/operator';
-import { API, column, open, quantity, setting, text } from './shared.js';
+import { API, column, passthroughObject, quantity, nameValueSchema, text } from './shared.js';
 
 const count = (description: string): z.ZodInt => z.int().describe(description);
 
@@ -62,14 +62,14 @@ export const OBTenant = defineKind({
     source: z
       .object({
         tenant: text('The OBTenant of the primary.').optional(),
-        restore: open('Not supported.').optional(),
+        restore: passthroughObject('Not supported.').optional(),
       })
       .describe('Where a standby gets its data.')
       .optional(),
     credentials,
     scenario: text('Accepted but ignored.').optional(),
-    parameters: z.array(setting).describe('Not supported.').optional(),
-    variables: z.array(setting).describe('Not supported.').optional(),
+    parameters: z.array(nameValueSchema).describe('Not supported.').optional(),
+    variables: z.array(nameValueSchema).describe('Not supported.').optional(),
   }),
   status: z.object({
     resourcePool: z
@@ -79,7 +79,7 @@ export const OBTenant = defineKind({
           unitNum: count('Number of units.'),
           unitConfig: unit,
           type: replicaType,
-          units: z.array(open('A unit.')).describe('Always empty.'),
+          units: z.array(passthroughObject('A unit.')).describe('Always empty.'),
         }),
       )
       .default([])
@@ -146,8 +146,8 @@ export const OBTenantOperation = defineKind({
     force: z.boolean().describe('Fail over even if the primary is alive.').optional(),
   }),
   status: z.object({
-    primaryTenant: open('The first tenant, as it was at the start.').optional(),
-    secondaryTenant: open('The standby of a switchover, as it was at the start.').optional(),
+    primaryTenant: passthroughObject('The first tenant, as it was at the start.').optional(),
+    secondaryTenant: passthroughObject('The standby of a switchover, as it was at the start.').optional(),
   }),
   statuses: ['STARTING', 'RUNNING', 'REVERTING', 'SUCCESSFUL', 'FAILED'],
   columns: [column('Type', '.spec.type'), column('PrimaryTenant', '.status.primaryTenant.spec.tenantName')],

@@ -1,16 +1,16 @@
 /** Checks that run before an operation has any side effect (F8.1). */
 import { failed } from 'drover/operator';
 import type { Look, SpecOf } from 'drover/operator';
-import { connect, passwordIn, unless } from '../database/session.js';
+import { connectAsSysRoot, readPassword, ignoreFailures } from '../database/session.js';
 import type { OBTenantOperation } from '../kinds/tenant.js';
-import { about } from '../rules.js';
-import { findTenant, follows } from '../tenant/lookup.js';
-import type { Found } from '../tenant/lookup.js';
+import { withSpecPath } from '../rules.js';
+import { findTenant, isStandbyOf } from '../tenant/lookup.js';
+import type { FoundTenant } from '../tenant/lookup.js';
 
 type Operation = typeof OBTenantOperation;
 
 /** The OBTenants that an operation works on. */
-export function tenantsOf({ type, switchover, failover, changePwd }: SpecOf<Operation>): string[] {
+export function operationTenants({ type, switchover, failover, changePwd }: SpecOf<Operation>): string[] {
   if (type === 'SWITCHOVER' && switchover !== undefined)
     return [switchover.primaryTenant, switchover.standbyTenant];
   if (type === 'FAILOVER' && failover !== undefined) return [failover.standbyTenant];
@@ -21,7 +21,7 @@ export function tenantsOf({ type, switchover, failover, changePwd }: SpecOf<Oper
  * Returns the name of the Secret with the new password.
  * @throws `SecretNotFound` if the name is empty, which would otherwise mean an empty password
  */
-export function newSecretOf({ changePwd }: SpecOf<Operation>): string {
+export function requireNewPasswordSecret({ changePwd }: SpecOf<Operation>): string {
   if (changePwd?.secretRef) return changePwd.secretRef;
   throw failed(
     'SecretNotFound',
@@ -29,7 +29,7 @@ export function newSecretOf({ changePwd }: SpecOf<Operation>): string {
   );
 }
 
-function demandRole(tenant: Found | undefined, role: string): void {
+function requireRole(tenant: FoundTenant | undefined, role: string): void {
   if (tenant !== undefined && tenant.row.role !== role)
     throw failed(
       'WrongRole',
@@ -46,32 +46,32 @@ const SECTIONS: Record<string, string> = {
 /** @throws the failure that the operation ends with */
 export async function checkOperation(c: Look<Operation>): Promise<void> {
   const { type } = c.spec;
-  const names = tenantsOf(c.spec);
+  const names = operationTenants(c.spec);
   if (names.length === 0)
     throw failed(
       'UnsupportedType',
       `spec.type is "${type}"; allowed: SWITCHOVER with spec.switchover, FAILOVER with spec.failover, CHANGE_PASSWORD with spec.changePwd`,
     );
-  if (type === 'CHANGE_PASSWORD') newSecretOf(c.spec);
-  await about(`spec.${SECTIONS[type]}`, checkTenants(c, names));
+  if (type === 'CHANGE_PASSWORD') requireNewPasswordSecret(c.spec);
+  await withSpecPath(`spec.${SECTIONS[type]}`, checkTenants(c, names));
 }
 
 async function checkTenants(c: Look<Operation>, names: readonly string[]): Promise<void> {
   const { type, changePwd } = c.spec;
   // The flow decides how to handle an unreachable side.
   const [first, second] = await Promise.all(
-    names.map((name) => unless(['PeerUnreachable'], findTenant(c, name))),
+    names.map((name) => ignoreFailures(['PeerUnreachable'], findTenant(c, name))),
   );
   if (type === 'FAILOVER') return first && checkPrimaryIsDown(c, first);
-  demandRole(first, 'PRIMARY');
-  demandRole(second, 'STANDBY');
-  if (first !== undefined && second !== undefined) checkPair(first, second);
-  await passwordIn(c, changePwd?.secretRef);
+  requireRole(first, 'PRIMARY');
+  requireRole(second, 'STANDBY');
+  if (first !== undefined && second !== undefined) checkStandbyPair(first, second);
+  await readPassword(c, changePwd?.secretRef);
 }
 
 /** Promoting the standby of a different tenant would leave that tenant with two primaries. */
-export function checkPair(primary: Found, standby: Found): void {
-  if (!follows(standby, primary))
+export function checkStandbyPair(primary: FoundTenant, standby: FoundTenant): void {
+  if (!isStandbyOf(standby, primary))
     throw failed(
       'WrongRole',
       `OBTenant "${standby.object.metadata.name}" is not a standby of "${primary.object.metadata.name}"`,
@@ -79,12 +79,15 @@ export function checkPair(primary: Found, standby: Found): void {
 }
 
 /** Uses the source that the database reports, because the spec is out of date after a switchover (F8.7). */
-export async function checkPrimaryIsDown(c: Look<Operation>, { row: { source } }: Found): Promise<void> {
+export async function checkPrimaryIsDown(
+  c: Look<Operation>,
+  { row: { source } }: FoundTenant,
+): Promise<void> {
   if (source === undefined || c.spec.force === true) return;
   const [, cluster = ''] = source.cluster.split('/');
-  const tenants = await unless(
+  const tenants = await ignoreFailures(
     ['PeerUnreachable', 'ClusterNotFound', 'NotBootstrapped'],
-    connect(c, cluster).then((db) => db.list('tenants')),
+    connectAsSysRoot(c, cluster).then((db) => db.list('tenants')),
   );
   if (tenants?.some(({ name, role }) => name === source.tenant && role === 'PRIMARY') === true)
     throw failed(

@@ -2,8 +2,8 @@ import { builders, defineResource, goTo, Secret, TaskError } from 'drover/operat
 import type { Look } from 'drover/operator';
 import { FINALIZERS, MAX_RETRY } from '../family.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
-import { checkOperation, tenantsOf } from './checks.js';
-import { afterCut, setLogSource, switchRoles } from './switchover.js';
+import { checkOperation, operationTenants } from './checks.js';
+import { onSwitchoverCut, setLogSource, switchRoles } from './switchover.js';
 import { activateStandby, changePassword, createUsers } from './tasks.js';
 
 const { flow } = builders(OBTenantOperation);
@@ -34,16 +34,18 @@ export const operation = defineResource(OBTenantOperation, {
     failed: 'FAILED',
     finalizer: FINALIZERS.operation,
     takes: (spec) =>
-      tenantsOf(spec).map((name) => ({ type: OBTenant, name, force: spec.type === 'FAILOVER' })),
+      operationTenants(spec).map((name) => ({ type: OBTenant, name, force: spec.type === 'FAILOVER' })),
   },
   reads: [Secret],
   writes: [OBTenant],
-  watch: [{ type: OBTenant, concerns: ({ metadata }, { spec }) => tenantsOf(spec).includes(metadata.name) }],
+  watch: [
+    { type: OBTenant, concerns: ({ metadata }, { spec }) => operationTenants(spec).includes(metadata.name) },
+  ],
   maxRetry: MAX_RETRY,
   async observe(c) {
     if (c.status !== 'STARTING') return { facts: undefined };
     const [primaryTenant, secondaryTenant] = await Promise.all(
-      tenantsOf(c.spec).map((name) => snapshot(c, name)),
+      operationTenants(c.spec).map((name) => snapshot(c, name)),
     );
     const refusal = await checkOperation(c).then(
       () => undefined,
@@ -61,7 +63,7 @@ export const operation = defineResource(OBTenantOperation, {
       ...ofType('SWITCHOVER'),
       tasks: [switchRoles, setLogSource],
       onFailure,
-      onCut: afterCut,
+      onCut: onSwitchoverCut,
     }),
     flow('revert switchover tenants', {
       ...ofType('SWITCHOVER'),

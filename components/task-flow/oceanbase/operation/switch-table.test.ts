@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { backward, forward } from './switch-table.js';
+import { nextRevertMove, nextSwitchoverMove } from './switch-table.js';
 
 // Columns: the primary's role, the standby's role, and the side that was sent a statement; then the expected move
 // forward, forward when overdue, and backward.
@@ -21,13 +21,17 @@ test.each([
   ['STANDBY', 'switching', 'none', 'wait', 'wait', 'wait'],
 ] as const)(
   '[F8.4] picks the next move for primary %s and standby %s, with a statement sent to %s',
-  (primary, standby, to, ...wanted) => {
+  (primary, standby, to, ...expected) => {
     const now = {
       primary,
       standby,
       sent: { primary: to === 'primary', standby: to === 'standby' },
       isOverdue: false,
     };
-    expect([forward(now), forward({ ...now, isOverdue: true }), backward(now)]).toEqual(wanted);
+    expect([
+      nextSwitchoverMove(now),
+      nextSwitchoverMove({ ...now, isOverdue: true }),
+      nextRevertMove(now),
+    ]).toEqual(expected);
   },
 );

@@ -1,20 +1,20 @@
 /** Pure functions that choose the next move of a switchover from the roles just read on both sides (F8.4, F8.5). */
 
 /** `switching`: the tenant responds but is between roles. `silent`: its role cannot be read. */
-export type Reading = 'PRIMARY' | 'STANDBY' | 'switching' | 'silent';
+export type ObservedRole = 'PRIMARY' | 'STANDBY' | 'switching' | 'silent';
 
-export interface Situation {
+export interface SwitchoverState {
   /** The tenant to demote. */
-  primary: Reading;
+  primary: ObservedRole;
   /** The tenant to promote. */
-  standby: Reading;
+  standby: ObservedRole;
   /** Whether a statement to that side may have taken effect, or still may. */
   sent: { primary: boolean; standby: boolean };
   /** Whether the switchover's timeout for waiting on a side has expired. */
   isOverdue: boolean;
 }
 
-export type Move =
+export type SwitchoverMove =
   | 'demote'
   | 'promote'
   /** Promote the old primary again. */
@@ -30,7 +30,7 @@ export type Move =
  * Chooses the next move toward the new roles. The standby is promoted only if the old primary was just read as a
  * standby.
  */
-export function forward({ primary, standby, sent, isOverdue }: Situation): Move {
+export function nextSwitchoverMove({ primary, standby, sent, isOverdue }: SwitchoverState): SwitchoverMove {
   if (standby === 'PRIMARY') return afterPromotion(primary);
   if (primary === 'PRIMARY' && standby === 'silent')
     return isOverdue && !sent.primary && !sent.standby ? 'unchanged' : 'wait';
@@ -45,12 +45,12 @@ export function forward({ primary, standby, sent, isOverdue }: Situation): Move 
  * Chooses the next move of a revert. A revert never ends while neither side is primary, or while a statement could
  * still change the roles.
  */
-export function backward({ primary, standby, sent }: Situation): Move {
+export function nextRevertMove({ primary, standby, sent }: SwitchoverState): SwitchoverMove {
   if (standby === 'PRIMARY') return afterPromotion(primary);
   if (standby === 'switching' || sent.standby) return 'wait';
   if (primary === 'PRIMARY') return sent.primary ? 'wait' : 'unchanged';
   return primary === 'STANDBY' ? 'restore' : 'wait';
 }
 
-const afterPromotion = (primary: Reading): Move =>
+const afterPromotion = (primary: ObservedRole): SwitchoverMove =>
   primary === 'PRIMARY' ? 'two primaries' : primary === 'switching' ? 'wait' : 'switched';

@@ -4,10 +4,10 @@ import type { Attempt, Look, Pending, Step } from 'drover/operator';
 import { Database } from '../database/client.js';
 import { isClusterGone } from '../family.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
-import { findTenant, follows, logSource } from '../tenant/lookup.js';
-import { checkPair, tenantsOf } from './checks.js';
-import { backward, forward } from './switch-table.js';
-import type { Reading } from './switch-table.js';
+import { findTenant, isStandbyOf, logSourceLogin } from '../tenant/lookup.js';
+import { checkStandbyPair, operationTenants } from './checks.js';
+import { nextRevertMove, nextSwitchoverMove } from './switch-table.js';
+import type { ObservedRole } from './switch-table.js';
 
 type Operation = typeof OBTenantOperation;
 type Side = 'primary' | 'standby';
@@ -35,22 +35,24 @@ interface Notes {
 
 const tenantOf = ({ spec }: Look<Operation>, side: Side): string => spec.switchover?.[`${side}Tenant`] ?? '';
 
-function notesOf(c: Pick<Step, 'notes' | 'interrupted' | 'takenUp' | 'status'>, now: number): Notes {
+function currentNotes(c: Pick<Step, 'notes' | 'interrupted' | 'takenUp' | 'status'>, now: number): Notes {
   // If the operation was resumed from another workflow or operator, it is unknown what was sent before.
   const notes = (c.notes as Notes | undefined) ?? {
     untouched: !c.takenUp && c.status === 'RUNNING',
     sent: c.takenUp ? { primary: now, standby: now } : {},
   };
-  const doubt = c.interrupted && notes.sending !== undefined && { [STATEMENTS[notes.sending].side]: now };
-  return { ...notes, sent: { ...notes.sent, ...doubt } };
+  const possiblySent = c.interrupted &&
+    notes.sending !== undefined && { [STATEMENTS[notes.sending].side]: now };
+  return { ...notes, sent: { ...notes.sent, ...possiblySent } };
 }
 
 /** Cancellation or deletion reverts a switchover, unless the promotion may already have been sent (F8.5). */
-export const afterCut = (
+export const onSwitchoverCut = (
   c: Pick<Step, 'notes' | 'interrupted' | 'takenUp' | 'status'>,
-): 'REVERTING' | 'finish' => (notesOf(c, Date.now()).sent.standby === undefined ? 'REVERTING' : 'finish');
+): 'REVERTING' | 'finish' =>
+  currentNotes(c, Date.now()).sent.standby === undefined ? 'REVERTING' : 'finish';
 
-async function read(c: Look<Operation>, side: Side): Promise<Reading> {
+async function readRole(c: Look<Operation>, side: Side): Promise<ObservedRole> {
   try {
     const { row } = await findTenant(c, tenantOf(c, side));
     return row.switchoverStatus === 'NORMAL' ? row.role : 'switching';
@@ -63,7 +65,7 @@ async function read(c: Look<Operation>, side: Side): Promise<Reading> {
 
 /** This happens when the namespace is deleted, at which point a rescue can no longer be created. */
 async function areClustersGone(c: Look<Operation>): Promise<boolean> {
-  for (const name of tenantsOf(c.spec)) {
+  for (const name of operationTenants(c.spec)) {
     const tenant = await c.get(OBTenant, name);
     if (tenant === undefined || !(await isClusterGone(c, tenant.spec.obcluster))) return false;
   }
@@ -75,18 +77,18 @@ export const switchRoles = task('switch tenants role', {
   // The task must not give up while there is no primary.
   deadline: '87600h',
   async run(c) {
-    const { patienceMs, statementMs } = c.use(Database);
+    const { switchoverTimeoutMs, statementMs } = c.use(Database);
     const now = Date.now();
-    const notes = notesOf(c, now);
-    const [primary, standby] = await Promise.all([read(c, 'primary'), read(c, 'standby')]);
+    const notes = currentNotes(c, now);
+    const [primary, standby] = await Promise.all([readRole(c, 'primary'), readRole(c, 'standby')]);
     if (primary === 'PRIMARY' && now - (notes.sent.primary ?? now) >= statementMs) delete notes.sent.primary;
     if (standby === 'STANDBY' && now - (notes.sent.standby ?? now) >= statementMs) delete notes.sent.standby;
-    const isHindered =
+    const isBlocked =
       notes.cause !== undefined ||
       [primary, standby].some((side) => side === 'silent' || side === 'switching');
-    const isOverdue = isHindered && now - (notes.hinderedSince ?? now) >= patienceMs;
+    const isOverdue = isBlocked && now - (notes.hinderedSince ?? now) >= switchoverTimeoutMs;
     const isReverting = c.status === 'REVERTING';
-    const move = (isReverting ? backward : forward)({
+    const move = (isReverting ? nextRevertMove : nextSwitchoverMove)({
       primary,
       standby,
       isOverdue,
@@ -95,13 +97,13 @@ export const switchRoles = task('switch tenants role', {
     const roles = `${tenantOf(c, 'primary')} is ${primary} and ${tenantOf(c, 'standby')} is ${standby}`;
     const message = notes.cause === undefined ? roles : `${roles}; ${notes.cause}`;
     const reason = isOverdue && primary !== 'PRIMARY' && standby !== 'PRIMARY' ? 'NoPrimary' : undefined;
-    const resting = { ...notes, sending: undefined };
+    const idleNotes = { ...notes, sending: undefined };
     switch (move) {
       case 'demote':
       case 'promote':
       case 'restore':
         return notes.sending === move
-          ? send(c, move, notes, reason)
+          ? sendStatement(c, move, notes, reason)
           : pending(roles, { notes: { ...notes, sending: move, untouched: false } });
       case 'wait':
         // Waiting would keep the tenants locked and block the failover that is needed.
@@ -112,13 +114,13 @@ export const switchRoles = task('switch tenants role', {
           });
         if (await areClustersGone(c))
           return goTo('FAILED', { reason: 'ClusterNotFound', message: 'both clusters were deleted' });
-        return pending(message, { reason, notes: { hinderedSince: now, ...resting } });
+        return pending(message, { reason, notes: { hinderedSince: now, ...idleNotes } });
       case 'switched':
         return isReverting
           ? goTo('RUNNING', { reason: 'TooLateToRevert', message: roles, notes: { sent: { standby: now } } })
           : undefined;
       case 'revert':
-        return goTo('REVERTING', { reason: 'SwitchTimedOut', message, notes: resting });
+        return goTo('REVERTING', { reason: 'SwitchTimedOut', message, notes: idleNotes });
       case 'unchanged':
         return goTo('FAILED', { reason: isReverting ? 'Reverted' : 'StandbyUnreachable', message });
       case 'two primaries':
@@ -131,7 +133,7 @@ export const switchRoles = task('switch tenants role', {
 });
 
 /** If the statement gets no response, this throws, and the next attempt sees `interrupted`. */
-async function send(
+async function sendStatement(
   c: Attempt<Operation>,
   move: keyof typeof STATEMENTS,
   notes: Notes,
@@ -141,8 +143,8 @@ async function send(
   try {
     const tenant = await findTenant(c, tenantOf(c, side));
     // A side may have been unreachable when the operation was first checked.
-    if (move === 'demote') checkPair(tenant, await findTenant(c, tenantOf(c, 'standby')));
-    if (move === 'promote') checkPair(await findTenant(c, tenantOf(c, 'primary')), tenant);
+    if (move === 'demote') checkStandbyPair(tenant, await findTenant(c, tenantOf(c, 'standby')));
+    if (move === 'promote') checkStandbyPair(await findTenant(c, tenantOf(c, 'primary')), tenant);
     await tenant.db.run(c, statement, { name: tenant.row.name });
   } catch (error) {
     if (!(error instanceof TaskError) || error.kind !== 'failed') throw error;
@@ -164,10 +166,10 @@ export const setLogSource = task('set tenant log restore source', {
       findTenant(c, tenantOf(c, 'primary')),
       findTenant(c, tenantOf(c, 'standby')),
     ]);
-    if (!follows(demoted, promoted))
+    if (!isStandbyOf(demoted, promoted))
       await demoted.db.run(c, 'set log source', {
         name: demoted.row.name,
-        source: await logSource(c, promoted, demoted.object),
+        source: await logSourceLogin(c, promoted, demoted.object),
       });
   },
 });

@@ -2,14 +2,14 @@
 import { builders, goTo, pending, refOf, TaskError } from 'drover/operator';
 import type { Look } from 'drover/operator';
 import { canLogIn, ensureUser } from '../database/session.js';
-import { annotationOf } from '../family.js';
+import { getOceanbaseAnnotation } from '../family.js';
 import { API } from '../kinds/shared.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
-import { enter, findTenant, rootSecretOf, STANDBY_USER } from '../tenant/lookup.js';
-import { checkPrimaryIsDown, newSecretOf, tenantsOf } from './checks.js';
+import { connectToTenant, findTenant, rootSecretOf, STANDBY_USER } from '../tenant/lookup.js';
+import { checkPrimaryIsDown, requireNewPasswordSecret, operationTenants } from './checks.js';
 
 const { task } = builders(OBTenantOperation);
-const targetOf = (c: Look<typeof OBTenantOperation>) => findTenant(c, tenantsOf(c.spec)[0] ?? '');
+const targetOf = (c: Look<typeof OBTenantOperation>) => findTenant(c, operationTenants(c.spec)[0] ?? '');
 
 export const activateStandby = task('activate standby tenant', {
   skippable: false,
@@ -31,19 +31,19 @@ export const createUsers = task('create users for activated standby', {
   async run(c) {
     const tenant = await targetOf(c);
     const secret = tenant.object.spec.credentials?.standbyRo;
-    if (!secret || (await canLogIn(await enter(c, tenant, secret, STANDBY_USER)))) return;
-    await ensureUser(c, await enter(c, tenant, rootSecretOf(tenant.object)), STANDBY_USER, secret);
+    if (!secret || (await canLogIn(await connectToTenant(c, tenant, secret, STANDBY_USER)))) return;
+    await ensureUser(c, await connectToTenant(c, tenant, rootSecretOf(tenant.object)), STANDBY_USER, secret);
   },
 });
 
 export const changePassword = task('change tenant root password', {
   async run(c) {
-    const secret = newSecretOf(c.spec);
+    const secret = requireNewPasswordSecret(c.spec);
     const tenant = await targetOf(c);
     const { object } = tenant;
-    const renewed = await enter(c, tenant, secret);
+    const renewed = await connectToTenant(c, tenant, secret);
     if (!(await canLogIn(renewed))) {
-      const old = await enter(c, tenant, rootSecretOf(object));
+      const old = await connectToTenant(c, tenant, rootSecretOf(object));
       await old
         .run(c, 'set password', { user: 'root', password: renewed.login.password })
         .catch(async (error: unknown) => {
@@ -51,7 +51,7 @@ export const changePassword = task('change tenant root password', {
           if (!(await canLogIn(renewed))) throw error;
         });
     }
-    if (annotationOf(object, 'root-secret') !== secret)
+    if (getOceanbaseAnnotation(object, 'root-secret') !== secret)
       await c.patch(OBTenant, refOf(object), {
         metadata: { annotations: { [`${API.group}/root-secret`]: secret } },
       });

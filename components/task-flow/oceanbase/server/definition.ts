@@ -9,15 +9,15 @@ import {
   Secret,
   Service,
 } from 'drover/operator';
-import { rowsOf } from '../database/session.js';
+import { listRows } from '../database/session.js';
 import {
   clusterNameOf,
-  databaseOf,
+  connectToOwnCluster,
   FINALIZERS,
   isBeforeBootstrap,
   isClusterGone,
   MAX_RETRY,
-  ownCluster,
+  ownClusterWatch,
 } from '../family.js';
 import { OBServer } from '../kinds/cluster.js';
 import * as t from './tasks.js';
@@ -35,16 +35,16 @@ export const server = defineResource(OBServer, {
   reads: [Secret],
   watch: [
     {
-      ...ownCluster,
+      ...ownClusterWatch,
       concerns: (cluster, object) =>
-        object.status?.status === 'bootstrap ready' && ownCluster.concerns(cluster, object),
+        object.status?.status === 'bootstrap ready' && ownClusterWatch.concerns(cluster, object),
     },
   ],
   lane: clusterNameOf,
   maxRetry: MAX_RETRY,
   async observe(c) {
-    const { pod, address, serviceIp } = await t.locate(c);
-    const afterLoss = t.afterLoss(c.object);
+    const { pod, address, serviceIp } = await t.locateServer(c);
+    const afterLoss = t.statusAfterPodLoss(c.object);
     // A lost Pod is handled without querying the database, which may be down because of that loss.
     if (pod === undefined)
       return {
@@ -52,7 +52,7 @@ export const server = defineResource(OBServer, {
         status: { ready: false, podPhase: '', obStatus: '' },
       };
     const rows = ['running', 'annotate'].includes(c.status)
-      ? await rowsOf(await databaseOf(c), 'servers')
+      ? await listRows(await connectToOwnCluster(c), 'servers')
       : [];
     const obStatus = rows.find((row) => row.address === address)?.status ?? '';
     const { phase = '', podIP = '', hostIP = '' } = pod.status ?? {};
@@ -89,7 +89,7 @@ export const server = defineResource(OBServer, {
     }),
     flow('recover observer', {
       on: 'recover observer',
-      plan: async (c) => ({ lost: (await c.children(Pod)).filter(t.isLost).map(refOf) }),
+      plan: async (c) => ({ lost: (await c.children(Pod)).filter(t.isPodLost).map(refOf) }),
       tasks: [t.deletePod, t.waitPodDeleted, t.createPod, t.waitReady, ...join],
     }),
     flow('delete observer finalizer', {

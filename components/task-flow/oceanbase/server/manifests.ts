@@ -1,8 +1,8 @@
 /** The Pod, PersistentVolumeClaims and Service of a server. */
 import type { Look, Manifest, ObjectOf, PersistentVolumeClaim, Pod, Service } from 'drover/operator';
-import { annotationOf, clusterNameOf } from '../family.js';
+import { getOceanbaseAnnotation, clusterNameOf } from '../family.js';
 import type { OBServer } from '../kinds/cluster.js';
-import { amountOf } from '../kinds/shared.js';
+import { quantityToNumber } from '../kinds/shared.js';
 
 type Context = Look<typeof OBServer>;
 
@@ -17,7 +17,7 @@ const labelsOf = ({ name, object }: Context): Record<string, string> => ({
   'ref-observer': name,
 });
 
-const hasOneClaim = (c: Context): boolean => annotationOf(c.object, 'single-pvc') === 'true';
+const hasOneClaim = (c: Context): boolean => getOceanbaseAnnotation(c.object, 'single-pvc') === 'true';
 
 function volumesOf({ spec }: Context) {
   const { dataStorage, redoLogStorage, logStorage } = spec.observerTemplate.storage;
@@ -33,14 +33,14 @@ export const claimSpec = (
   resources: { requests: { storage: size } },
 });
 
-export function claimsOf(c: Context): Manifest<ObjectOf<typeof PersistentVolumeClaim>>[] {
+export function buildServerClaims(c: Context): Manifest<ObjectOf<typeof PersistentVolumeClaim>>[] {
   const labels = labelsOf(c);
   if (!hasOneClaim(c))
     return volumesOf(c).map(([part, { storageClass, size }]) => ({
       metadata: { name: `${c.name}-${part}`, labels },
       spec: claimSpec(storageClass, size),
     }));
-  const total = volumesOf(c).reduce((sum, [, { size }]) => sum + amountOf(size), 0);
+  const total = volumesOf(c).reduce((sum, [, { size }]) => sum + quantityToNumber(size), 0);
   return [
     {
       metadata: { name: c.name, labels },
@@ -49,12 +49,12 @@ export function claimsOf(c: Context): Manifest<ObjectOf<typeof PersistentVolumeC
   ];
 }
 
-export const serviceOf = (c: Context): Manifest<ObjectOf<typeof Service>> => ({
+export const buildServerService = (c: Context): Manifest<ObjectOf<typeof Service>> => ({
   metadata: { name: c.name, labels: labelsOf(c) },
   spec: { selector: { 'ref-observer': c.name }, ports: PORTS, publishNotReadyAddresses: true },
 });
 
-export function podOf(c: Context, serviceIp: string | undefined): Manifest<ObjectOf<typeof Pod>> {
+export function buildServerPod(c: Context, serviceIp: string | undefined): Manifest<ObjectOf<typeof Pod>> {
   const {
     observerTemplate: template,
     monitorTemplate: monitor,
@@ -107,7 +107,7 @@ export function podOf(c: Context, serviceIp: string | undefined): Manifest<Objec
           : [{ name: 'obagent', image: monitor.image, env, resources: { limits: monitor.resource } }]),
       ],
       volumes: [
-        ...claimsOf(c).map(({ metadata: { name } }) => ({
+        ...buildServerClaims(c).map(({ metadata: { name } }) => ({
           name,
           persistentVolumeClaim: { claimName: name },
         })),

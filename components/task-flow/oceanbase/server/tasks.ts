@@ -11,56 +11,64 @@ import {
   Service,
 } from 'drover/operator';
 import type { Look, ObjectOf, Ref, Resource, ResourceType, Step } from 'drover/operator';
-import { isBootstrapped, rowsOf } from '../database/session.js';
-import { annotationOf, clusterNameOf, databaseOf, isSound, shownAddress } from '../family.js';
+import { isBootstrapped, listRows } from '../database/session.js';
+import {
+  getOceanbaseAnnotation,
+  clusterNameOf,
+  connectToOwnCluster,
+  isViableServer,
+  serverAddress,
+} from '../family.js';
 import { OBServer } from '../kinds/cluster.js';
-import { claimsOf, podOf, serviceOf } from './manifests.js';
+import { buildServerClaims, buildServerPod, buildServerService } from './manifests.js';
 
 type Context = Look<typeof OBServer>;
 const { task, wait } = builders(OBServer);
 
 /** A server behind a Service keeps its address, so a new Pod can replace a lost one. */
 const hasFixedAddress = (server: Resource): boolean =>
-  ['service', 'standalone'].includes(annotationOf(server, 'mode') ?? '');
-const keepsClaims = (c: Context): boolean => annotationOf(c.object, 'independent-pvc-lifecycle') === 'true';
+  ['service', 'standalone'].includes(getOceanbaseAnnotation(server, 'mode') ?? '');
+const keepsClaims = (c: Context): boolean =>
+  getOceanbaseAnnotation(c.object, 'independent-pvc-lifecycle') === 'true';
 
 /** The status that a server moves to when it loses its Pod (F7.5). */
-export const afterLoss = (server: Resource): 'recover observer' | 'observer unrecoverable' =>
+export const statusAfterPodLoss = (server: Resource): 'recover observer' | 'observer unrecoverable' =>
   hasFixedAddress(server) ? 'recover observer' : 'observer unrecoverable';
 
-export const isLost = (pod: ObjectOf<typeof Pod>): boolean => isGoing(pod) || pod.status?.phase === 'Failed';
+export const isPodLost = (pod: ObjectOf<typeof Pod>): boolean =>
+  isGoing(pod) || pod.status?.phase === 'Failed';
 
 /** Returns a server's Pod, unless it is lost, and the server's address. */
-export async function locate(
+export async function locateServer(
   c: Context,
 ): Promise<{ pod?: ObjectOf<typeof Pod>; serviceIp?: string; address?: string }> {
   const pod = await c.get(Pod, c.name);
   const serviceIp = hasFixedAddress(c.object) ? (await c.get(Service, c.name))?.spec.clusterIP : undefined;
-  return pod === undefined || isLost(pod)
+  return pod === undefined || isPodLost(pod)
     ? { serviceIp }
     : { pod, serviceIp, address: serviceIp ?? pod.status?.podIP };
 }
 
 const podLost = (c: Context) =>
-  goTo(afterLoss(c.object), { reason: 'PodLost', message: `Pod ${c.name} is gone` });
+  goTo(statusAfterPodLoss(c.object), { reason: 'PodLost', message: `Pod ${c.name} is gone` });
 
 export const createService = task('create observer svc', {
   async run(c) {
-    if (hasFixedAddress(c.object)) await c.ensure(Service, serviceOf(c));
+    if (hasFixedAddress(c.object)) await c.ensure(Service, buildServerService(c));
   },
 });
 
 export const createClaims = task('create observer pvc', {
   async run(c) {
-    for (const claim of claimsOf(c))
+    for (const claim of buildServerClaims(c))
       await c.ensure(PersistentVolumeClaim, claim, { outlives: keepsClaims(c) });
   },
 });
 
 export const createPod = task('create observer pod', {
   async run(c) {
-    const pod = await c.ensure(Pod, podOf(c, (await locate(c)).serviceIp));
-    if (!isLost(pod)) return;
+    const pod = await c.ensure(Pod, buildServerPod(c, (await locateServer(c)).serviceIp));
+    if (!isPodLost(pod)) return;
     await c.remove(Pod, refOf(pod));
     throw failed('PodLost', `Pod ${c.name} has failed`);
   },
@@ -68,7 +76,7 @@ export const createPod = task('create observer pod', {
 
 export const waitReady = wait('wait observer ready', {
   async until(c) {
-    const { pod } = await locate(c);
+    const { pod } = await locateServer(c);
     if (pod === undefined) throw failed('PodLost', `Pod ${c.name} is gone`);
     return (isPodReady(pod) && pod.status?.podIP !== undefined) || pending(`Pod ${c.name} is not ready`);
   },
@@ -77,9 +85,9 @@ export const waitReady = wait('wait observer ready', {
 export const waitBootstrapped = wait('wait obcluster bootstrapped', {
   deadline: '35m',
   async until(c) {
-    if (await isBootstrapped(await databaseOf(c))) return true;
+    if (await isBootstrapped(await connectToOwnCluster(c))) return true;
     // The database does not know this server yet, so the server can simply start over.
-    if ((await locate(c)).pod === undefined)
+    if ((await locateServer(c)).pod === undefined)
       return goTo('new', { reason: 'PodLost', message: `Pod ${c.name} is gone` });
     return pending('the database is not bootstrapped yet');
   },
@@ -87,9 +95,9 @@ export const waitBootstrapped = wait('wait obcluster bootstrapped', {
 
 export const addServer = task('add server', {
   async run(c) {
-    const { address } = await locate(c);
+    const { address } = await locateServer(c);
     if (address === undefined) return podLost(c);
-    const db = await databaseOf(c);
+    const db = await connectToOwnCluster(c);
     if ((await db.list('servers')).some((row) => row.address === address)) return undefined;
     // Record the address first: if the Pod disappears, nothing else identifies the server that must be removed from the
     // database.
@@ -100,9 +108,9 @@ export const addServer = task('add server', {
 
 export const waitActive = wait('wait observer active in cluster', {
   async until(c) {
-    const { address } = await locate(c);
+    const { address } = await locateServer(c);
     if (address === undefined) return podLost(c);
-    const row = (await (await databaseOf(c)).list('servers')).find((one) => one.address === address);
+    const row = (await (await connectToOwnCluster(c)).list('servers')).find((one) => one.address === address);
     return (
       row?.status === 'ACTIVE' || pending(`the database reports ${address} as ${row?.status ?? 'unknown'}`)
     );
@@ -121,19 +129,19 @@ export const waitPodDeleted = wait('wait for pod deleted', {
 
 /** Returns the database row of the server being deleted. The address of a lost Pod may now belong to another server. */
 async function rowToDelete(c: Step<typeof OBServer>) {
-  const live = (await locate(c)).address;
-  const address = live ?? (typeof c.notes === 'string' ? c.notes : shownAddress(c.object));
+  const live = (await locateServer(c)).address;
+  const address = live ?? (typeof c.notes === 'string' ? c.notes : serverAddress(c.object));
   const others =
     live === undefined ? await c.list(OBServer, { 'ref-obcluster': clusterNameOf(c.object) }) : [];
-  if (others.some((other) => isSound(other) && shownAddress(other) === address)) return undefined;
-  return (await rowsOf(await databaseOf(c), 'servers')).find((row) => row.address === address);
+  if (others.some((other) => isViableServer(other) && serverAddress(other) === address)) return undefined;
+  return (await listRows(await connectToOwnCluster(c), 'servers')).find((row) => row.address === address);
 }
 
 export const deleteInCluster = task('delete observer in cluster', {
   async run(c) {
     const row = await rowToDelete(c);
     if (row !== undefined && row.status !== 'DELETING')
-      await (await databaseOf(c)).run(c, 'delete server', { address: row.address });
+      await (await connectToOwnCluster(c)).run(c, 'delete server', { address: row.address });
   },
 });
 

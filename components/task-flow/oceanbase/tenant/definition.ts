@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { builders, defineResource, pending, Secret } from 'drover/operator';
-import { FINALIZERS, isClusterGone, MAX_RETRY, NOTHING_TO_DO } from '../family.js';
+import { FINALIZERS, isClusterGone, MAX_RETRY, NO_OP_TASK } from '../family.js';
 import { OBCluster } from '../kinds/cluster.js';
 import { OBTenant } from '../kinds/tenant.js';
-import { unchanged } from '../rules.js';
+import { requireUnchanged } from '../rules.js';
 import { observe } from './observe.js';
 import * as t from './tasks.js';
-import { isStandby, sourceOf, validate, wantedPools, wantedSettings } from './wanted.js';
+import { isStandby, sourceTenantName, validate, desiredPools, desiredSettings } from './wanted.js';
 
 const { task, flow } = builders(OBTenant);
 const prepare = [t.checkTenant, t.checkPools, t.createPools];
@@ -23,11 +23,14 @@ export const tenant = defineResource(OBTenant, {
       concerns: ({ metadata }, { spec, status }) =>
         metadata.name === spec.obcluster && status?.status !== 'running',
     },
-    { type: OBTenant, concerns: ({ metadata }, { spec }) => metadata.name === sourceOf(spec) },
+    { type: OBTenant, concerns: ({ metadata }, { spec }) => metadata.name === sourceTenantName(spec) },
   ],
   lane: ({ spec }) => spec.obcluster,
   maxRetry: MAX_RETRY,
-  admission: { validate, validateChange: (spec, old) => unchanged(spec, old, ['obcluster', 'tenantName']) },
+  admission: {
+    validate,
+    validateChange: (spec, old) => requireUnchanged(spec, old, ['obcluster', 'tenantName']),
+  },
   observe,
   select({ spec, facts }) {
     // The tenant is not re-created, because an empty replacement would hide the data loss.
@@ -37,7 +40,7 @@ export const tenant = defineResource(OBTenant, {
         { reason: 'TenantNotFound' },
       );
     const { row, pools } = facts;
-    const wanted = wantedSettings(spec);
+    const wanted = desiredSettings(spec);
     if (wanted.pools.some((pool) => !row.pools.includes(pool))) return 'adding resource pool';
     if (row.pools.length > wanted.pools.length) return 'deleting resource pool';
     if (row.locality !== wanted.locality) return 'maintaining locality';
@@ -45,7 +48,7 @@ export const tenant = defineResource(OBTenant, {
     if (row.whiteList !== wanted.whiteList) return 'maintaining whitelist';
     if (row.charset !== wanted.charset) return 'maintaining charset';
     if (pools.some(({ unitNum }) => unitNum !== spec.unitNum)) return 'maintaining unit num';
-    if (!wantedPools(spec).every((pool) => pools.some((present) => isDeepStrictEqual(present, pool))))
+    if (!desiredPools(spec).every((pool) => pools.some((present) => isDeepStrictEqual(present, pool))))
       return 'maintaining unit config';
     const ignored = (['parameters', 'variables'] as const).find((field) => (spec[field] ?? []).length > 0);
     return ignored === undefined
@@ -56,7 +59,7 @@ export const tenant = defineResource(OBTenant, {
     flow('create tenant', {
       ...creation,
       on: 'creating',
-      tasks: [...prepare, t.createTenant, t.createUsers, task('optimize tenant by scenario', NOTHING_TO_DO)],
+      tasks: [...prepare, t.createTenant, t.createUsers, task('optimize tenant by scenario', NO_OP_TASK)],
     }),
     flow('create empty standby tenant', {
       ...creation,

@@ -2,7 +2,7 @@
 import { failed } from 'drover/operator';
 import type { Look, ObjectOf } from 'drover/operator';
 import type { Login } from '../database/client.js';
-import { connect, passwordIn, rowsOf, sessionOf } from '../database/session.js';
+import { connectAsSysRoot, readPassword, listRows, createSession } from '../database/session.js';
 import type { Session } from '../database/session.js';
 import type { TenantRow } from '../database/statements.js';
 import { oldestFirst } from '../family.js';
@@ -11,7 +11,7 @@ import { OBTenant } from '../kinds/tenant.js';
 
 type Tenant = ObjectOf<typeof OBTenant>;
 
-export interface Found {
+export interface FoundTenant {
   object: Tenant;
   /** A session as root of `sys` in the tenant's own cluster. */
   db: Session;
@@ -21,21 +21,21 @@ export interface Found {
 export const STANDBY_USER = 'standbyro';
 
 /** The result of looking up a tenant's name in the database. */
-export interface LookedUp extends Omit<Found, 'row'> {
+export interface TenantLookup extends Omit<FoundTenant, 'row'> {
   /** The row with that name, regardless of who created it. */
   row?: TenantRow;
   isOwn: boolean;
   /** The name of another OBTenant that manages the row. */
-  rival?: string;
+  otherOwner?: string;
 }
 
 /** Finds the row with the tenant's name and determines which OBTenant owns it. */
-export async function lookUp(c: Look, object: Tenant): Promise<LookedUp> {
-  const db = await connect(c, object.spec.obcluster);
-  const row = (await rowsOf(db, 'tenants')).find(({ name }) => name === object.spec.tenantName);
+export async function lookUpTenant(c: Look, object: Tenant): Promise<TenantLookup> {
+  const db = await connectAsSysRoot(c, object.spec.obcluster);
+  const row = (await listRows(db, 'tenants')).find(({ name }) => name === object.spec.tenantName);
   const owner = row && (await ownerOf(c, object, row))?.metadata;
   const isOwn = owner?.uid === object.metadata.uid;
-  return { object, db, row, isOwn, rival: isOwn ? undefined : owner?.name };
+  return { object, db, row, isOwn, otherOwner: isOwn ? undefined : owner?.name };
 }
 
 /**
@@ -63,11 +63,11 @@ export const hasHadRow = ({ status }: Tenant): boolean => Boolean(status?.tenant
  * @throws a `TenantNotFound` failure unless both the OBTenant and its row exist, or `TenantExists` if another OBTenant
  *   manages the row
  */
-export async function findTenant(c: Look, name: string): Promise<Found> {
+export async function findTenant(c: Look, name: string): Promise<FoundTenant> {
   const object = await c.get(OBTenant, name);
   if (object === undefined) throw failed('TenantNotFound', `OBTenant "${name}" not found in this namespace`);
-  const found = await lookUp(c, object);
-  refuseOthersRow(found);
+  const found = await lookUpTenant(c, object);
+  rejectForeignRow(found);
   const { db, row, isOwn } = found;
   if (row === undefined || (!isOwn && hasHadRow(object)))
     throw failed(
@@ -78,9 +78,9 @@ export async function findTenant(c: Look, name: string): Promise<Found> {
 }
 
 /** @throws a `TenantExists` failure if another OBTenant manages the row */
-export function refuseOthersRow({ object, rival }: LookedUp): void {
-  if (rival !== undefined)
-    throw failed('TenantExists', `tenant ${object.spec.tenantName} belongs to OBTenant "${rival}"`);
+export function rejectForeignRow({ object, otherOwner }: TenantLookup): void {
+  if (otherOwner !== undefined)
+    throw failed('TenantExists', `tenant ${object.spec.tenantName} belongs to OBTenant "${otherOwner}"`);
 }
 
 /** The Secret with the current root password. */
@@ -88,18 +88,23 @@ export const rootSecretOf = ({ spec, status }: Tenant): string | undefined =>
   status?.credentials?.root || spec.credentials?.root;
 
 /** Creates a session inside a tenant. */
-export const enter = async (
+export const connectToTenant = async (
   c: Look,
-  { db, row }: Found,
+  { db, row }: FoundTenant,
   secret: string | undefined,
   user = 'root',
 ): Promise<Session> =>
-  sessionOf(c, { cluster: db.login.cluster, tenant: row.name, user, password: await passwordIn(c, secret) });
+  createSession(c, {
+    cluster: db.login.cluster,
+    tenant: row.name,
+    user,
+    password: await readPassword(c, secret),
+  });
 
 /** Returns the login that a standby uses to read a primary's log. */
-export const logSource = async (c: Look, primary: Found, standby: Tenant): Promise<Login> =>
+export const logSourceLogin = async (c: Look, primary: FoundTenant, standby: Tenant): Promise<Login> =>
   (
-    await enter(
+    await connectToTenant(
       c,
       primary,
       standby.spec.credentials?.standbyRo || primary.object.spec.credentials?.standbyRo,
@@ -108,5 +113,5 @@ export const logSource = async (c: Look, primary: Found, standby: Tenant): Promi
   ).login;
 
 /** Whether the database reports that the first tenant reads the log of the second. */
-export const follows = ({ row: { source } }: Found, { db, row }: Found): boolean =>
+export const isStandbyOf = ({ row: { source } }: FoundTenant, { db, row }: FoundTenant): boolean =>
   source?.cluster === db.login.cluster && source.tenant === row.name;

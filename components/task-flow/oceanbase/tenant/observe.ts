@@ -1,12 +1,12 @@
 import type { Look, ShownOf } from 'drover/operator';
-import { canLogIn, unless } from '../database/session.js';
+import { canLogIn, ignoreFailures } from '../database/session.js';
 import type { PoolRow, TenantRow } from '../database/statements.js';
-import { annotationOf } from '../family.js';
+import { getOceanbaseAnnotation } from '../family.js';
 import type { OBTenant } from '../kinds/tenant.js';
-import { enter, hasHadRow, lookUp, refuseOthersRow, rootSecretOf } from './lookup.js';
-import type { Found } from './lookup.js';
+import { connectToTenant, hasHadRow, lookUpTenant, rejectForeignRow, rootSecretOf } from './lookup.js';
+import type { FoundTenant } from './lookup.js';
 
-type Shown = ShownOf<typeof OBTenant>;
+type TenantStatus = ShownOf<typeof OBTenant>;
 
 /**
  * Reads a tenant's state from the database. In status `running`, the object adopts an existing row unless it has had
@@ -14,12 +14,12 @@ type Shown = ShownOf<typeof OBTenant>;
  */
 export async function observe(
   c: Look<typeof OBTenant>,
-): Promise<{ facts: { row: TenantRow; pools: PoolRow[] } | undefined; status?: Shown }> {
-  const found = await lookUp(c, c.object);
+): Promise<{ facts: { row: TenantRow; pools: PoolRow[] } | undefined; status?: TenantStatus }> {
+  const found = await lookUpTenant(c, c.object);
   const { object, db, row, isOwn } = found;
   const adopts = c.status === 'running' && !hasHadRow(object);
   if (row === undefined || !(adopts || isOwn)) return { facts: undefined };
-  refuseOthersRow(found);
+  rejectForeignRow(found);
   const pools = (await db.list('pools')).filter(({ name }) => row.pools.includes(name));
   const { id, primaryZone, locality, whiteList, charset } = row;
   return {
@@ -34,13 +34,16 @@ export async function observe(
         connectWhiteList: whiteList,
         charset,
       },
-      resourcePool: pools.map((pool) => shownPool(pool, locality)),
-      credentials: { ...c.spec.credentials, root: await presentRootSecret(c, { object, db, row }) },
+      resourcePool: pools.map((pool) => poolStatus(pool, locality)),
+      credentials: { ...c.spec.credentials, root: await currentRootSecret(c, { object, db, row }) },
     },
   };
 }
 
-function shownPool({ zone, unitNum, unit }: PoolRow, locality: string): Shown['resourcePool'][number] {
+function poolStatus(
+  { zone, unitNum, unit }: PoolRow,
+  locality: string,
+): TenantStatus['resourcePool'][number] {
   const [name, replica = '0'] =
     locality
       .split(',')
@@ -59,9 +62,11 @@ function shownPool({ zone, unitNum, unit }: PoolRow, locality: string): Shown['r
  * CHANGE_PASSWORD names its Secret in an annotation, and a user may name one in the spec. Either takes effect once the
  * database accepts its password (F8.8).
  */
-async function presentRootSecret(c: Look<typeof OBTenant>, tenant: Found): Promise<string | undefined> {
-  const shown = rootSecretOf(c.object);
-  const named = annotationOf(c.object, 'root-secret') ?? c.spec.credentials?.root;
-  if (named === shown) return shown;
-  return (await unless(['SecretNotFound'], enter(c, tenant, named).then(canLogIn))) === true ? named : shown;
+async function currentRootSecret(c: Look<typeof OBTenant>, tenant: FoundTenant): Promise<string | undefined> {
+  const current = rootSecretOf(c.object);
+  const named = getOceanbaseAnnotation(c.object, 'root-secret') ?? c.spec.credentials?.root;
+  if (named === current) return current;
+  return (await ignoreFailures(['SecretNotFound'], connectToTenant(c, tenant, named).then(canLogIn))) === true
+    ? named
+    : current;
 }

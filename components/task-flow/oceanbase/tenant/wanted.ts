@@ -1,15 +1,15 @@
 /** Pure functions that translate a tenant's spec into database settings and validate it. */
 import type { Resource, SpecOf, Violation } from 'drover/operator';
 import type { PoolRow, TenantSettings } from '../database/statements.js';
-import { amountOf } from '../kinds/shared.js';
+import { quantityToNumber } from '../kinds/shared.js';
 import type { OBTenant } from '../kinds/tenant.js';
-import { distinct, rule, unsupported } from '../rules.js';
+import { requireDistinct, violationUnless, rejectUnsupported } from '../rules.js';
 
 type Spec = SpecOf<typeof OBTenant>;
 
 export const poolName = ({ tenantName }: Spec, zone: string): string => `pool_${tenantName}_${zone}`;
 
-export const wantedPools = (spec: Spec): PoolRow[] =>
+export const desiredPools = (spec: Spec): PoolRow[] =>
   spec.pools.map(
     ({
       zone,
@@ -19,10 +19,10 @@ export const wantedPools = (spec: Spec): PoolRow[] =>
       zone,
       unitNum: spec.unitNum,
       unit: {
-        maxCpu: amountOf(maxCPU),
-        minCpu: amountOf(minCPU) || amountOf(maxCPU),
-        memory: amountOf(memorySize),
-        logDisk: amountOf(logDiskSize),
+        maxCpu: quantityToNumber(maxCPU),
+        minCpu: quantityToNumber(minCPU) || quantityToNumber(maxCPU),
+        memory: quantityToNumber(memorySize),
+        logDisk: quantityToNumber(logDiskSize),
         maxIops,
         minIops,
         iopsWeight,
@@ -30,7 +30,7 @@ export const wantedPools = (spec: Spec): PoolRow[] =>
     }),
   );
 
-export function wantedSettings(spec: Spec): TenantSettings {
+export function desiredSettings(spec: Spec): TenantSettings {
   const active = spec.pools
     .filter(({ type }) => type?.isActive !== false)
     .toSorted((a, b) => (a.zone < b.zone ? -1 : 1));
@@ -51,57 +51,57 @@ export function wantedSettings(spec: Spec): TenantSettings {
 export const isStandby = ({ tenantRole }: Spec): boolean => tenantRole.toUpperCase() === 'STANDBY';
 
 /** The name of the OBTenant that a standby is created from. The spec may prefix it with the namespace. */
-export const sourceOf = ({ source }: Spec): string => source?.tenant?.split('/').at(-1) ?? '';
+export const sourceTenantName = ({ source }: Spec): string => source?.tenant?.split('/').at(-1) ?? '';
 
 export function validate(spec: Spec, { name, namespace = '' }: Resource['metadata']): Violation[] {
   const source = spec.source?.tenant ?? '';
   return [
-    ...unsupported(spec.source?.restore, 'spec.source.restore'),
-    ...rule(
+    ...rejectUnsupported(spec.source?.restore, 'spec.source.restore'),
+    ...violationUnless(
       spec.tenantName.toLowerCase() !== 'sys',
       'spec.tenantName',
       'is "sys", which is reserved for the cluster; use another name',
     ),
-    ...rule(
+    ...violationUnless(
       /^[a-z0-9][-.a-z0-9]*$/.test(spec.obcluster),
       'spec.obcluster',
       `is "${spec.obcluster}"; it must be the name of an OBCluster in the same namespace`,
     ),
-    ...rule(
+    ...violationUnless(
       /^(primary|standby)$/i.test(spec.tenantRole),
       'spec.tenantRole',
       `is "${spec.tenantRole}"; allowed: PRIMARY, STANDBY`,
     ),
-    ...distinct(
+    ...requireDistinct(
       spec.pools.map(({ zone }) => zone),
       (index) => `spec.pools[${index}].zone`,
     ),
     ...spec.pools.flatMap(({ resource }, index) =>
       (['maxCPU', 'memorySize'] as const).flatMap((field) =>
-        rule(
-          amountOf(resource[field]) > 0,
+        violationUnless(
+          quantityToNumber(resource[field]) > 0,
           `spec.pools[${index}].resource.${field}`,
           `is ${resource[field]}; it must be greater than 0`,
         ),
       ),
     ),
-    ...rule(
-      wantedSettings(spec).locality !== '',
+    ...violationUnless(
+      desiredSettings(spec).locality !== '',
       'spec.pools',
       'has no active pool; at least one is required',
     ),
-    ...rule(
+    ...violationUnless(
       !isStandby(spec) || source !== '',
       'spec.source.tenant',
       'is missing; a standby must name the OBTenant of its primary',
     ),
-    ...rule(
-      sourceOf(spec) !== name,
+    ...violationUnless(
+      sourceTenantName(spec) !== name,
       'spec.source.tenant',
       `is "${source}"; a tenant cannot be its own standby`,
     ),
-    ...rule(
-      [sourceOf(spec), `${namespace}/${sourceOf(spec)}`].includes(source),
+    ...violationUnless(
+      [sourceTenantName(spec), `${namespace}/${sourceTenantName(spec)}`].includes(source),
       'spec.source.tenant',
       `is "${source}"; only tenants in the same namespace are allowed`,
     ),

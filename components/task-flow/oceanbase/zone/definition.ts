@@ -4,12 +4,12 @@ import {
   FINALIZERS,
   isBeforeBootstrap,
   isClusterGone,
-  isSound,
+  isViableServer,
   MAX_RETRY,
-  shownAddress,
+  serverAddress,
 } from '../family.js';
 import { OBServer, OBZone } from '../kinds/cluster.js';
-import { isOutdated, planGrowth, planReplacement, planShrinkage } from './plans.js';
+import { isOutdated, planScaleUp, planReplacement, planScaleDown } from './plans.js';
 import * as t from './tasks.js';
 
 const { flow } = builders(OBZone);
@@ -26,7 +26,7 @@ export const zone = defineResource(OBZone, {
   async observe(c) {
     const servers = await c.children(OBServer);
     const observers = servers.map((server) => ({
-      server: shownAddress(server),
+      server: serverAddress(server),
       status: server.status?.status ?? '',
     }));
     const state = c.status === 'running' ? await t.stateInDatabase(c) : 'ACTIVE';
@@ -34,7 +34,7 @@ export const zone = defineResource(OBZone, {
   },
   select({ spec, facts: { servers, state } }) {
     if (state === undefined) return 'new';
-    if (servers.filter(isSound).length < spec.topology.replica) return 'add observer';
+    if (servers.filter(isViableServer).length < spec.topology.replica) return 'add observer';
     if (servers.length > spec.topology.replica) return 'delete observer';
     // An administrator may have stopped the zone for maintenance.
     if (state !== 'ACTIVE')
@@ -48,19 +48,19 @@ export const zone = defineResource(OBZone, {
       on: 'new',
       when: isBeforeBootstrap,
       to: 'bootstrap ready',
-      plan: planGrowth,
+      plan: planScaleUp,
       tasks: [t.createServers, t.waitBootstrapReady],
     }),
     flow('create obzone', {
       on: 'new',
-      plan: planGrowth,
+      plan: planScaleUp,
       tasks: [t.addZone, t.startZone, t.createServers, t.waitRunning],
     }),
     flow('maintain obzone after bootstrap', { on: 'bootstrap ready', tasks: [t.waitRunning] }),
-    flow('add observer', { on: 'add observer', plan: planGrowth, tasks: [t.createServers, t.waitRunning] }),
+    flow('add observer', { on: 'add observer', plan: planScaleUp, tasks: [t.createServers, t.waitRunning] }),
     flow('delete observer', {
       on: 'delete observer',
-      plan: planShrinkage,
+      plan: planScaleDown,
       tasks: [t.deleteServers, t.waitReplicaMatch],
       onFailure,
     }),

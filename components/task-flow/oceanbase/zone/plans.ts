@@ -2,66 +2,67 @@
 import { randomInt } from 'node:crypto';
 import { failed, refOf } from 'drover/operator';
 import type { Look, ObjectOf, Ref, SpecOf } from 'drover/operator';
-import { annotationOf, isSound, storageClassesOf } from '../family.js';
+import { getOceanbaseAnnotation, isViableServer, storageClassesOf } from '../family.js';
 import { OBServer } from '../kinds/cluster.js';
 import type { OBZone } from '../kinds/cluster.js';
 
 type Context = Look<typeof OBZone>;
 type Server = ObjectOf<typeof OBServer>;
 
-export interface Growth {
+export interface ScaleUpPlan {
   create: string[];
 }
-export interface Shrinkage {
+export interface ScaleDownPlan {
   delete: Ref[];
 }
-export interface Replacement {
+export interface ReplacementPlan {
   /** `by` is absent if the replacement server already exists. */
   replace: (Ref & { by?: string })[];
 }
 
 const LETTERS = 'bcdfghjklmnpqrstvwxz2456789';
 
-const drawName = ({ spec }: Context): string =>
+const generateServerName = ({ spec }: Context): string =>
   `${spec.clusterName}-${spec.clusterId}-${spec.topology.zone}-${Array.from({ length: 6 }, () => LETTERS.charAt(randomInt(LETTERS.length))).join('')}`;
 
 export const isOutdated = (server: Server, zone: SpecOf<typeof OBZone>): boolean =>
   storageClassesOf(server.spec.observerTemplate) !== storageClassesOf(zone.observerTemplate);
 
-export async function planGrowth(c: Context): Promise<Growth> {
+export async function planScaleUp(c: Context): Promise<ScaleUpPlan> {
   const stray = (await c.list(OBServer, { 'ref-obzone': c.name })).find(
-    (server) => isSound(server) && server.metadata.labels?.['ref-uid'] !== c.object.metadata.uid,
+    (server) => isViableServer(server) && server.metadata.labels?.['ref-uid'] !== c.object.metadata.uid,
   );
   if (stray !== undefined)
     throw failed(
       'RestoredCopy',
       `OBServer ${stray.metadata.name} belongs to an earlier OBZone with this name; refusing to create empty servers next to it`,
     );
-  const length = c.spec.topology.replica - (await c.children(OBServer)).filter(isSound).length;
-  return { create: Array.from({ length }, () => drawName(c)) };
+  const length = c.spec.topology.replica - (await c.children(OBServer)).filter(isViableServer).length;
+  return { create: Array.from({ length }, () => generateServerName(c)) };
 }
 
 /**
  * Deletes all terminating or broken servers first, then those with the highest `deletion-priority`, newest first among
  * equals.
  */
-export async function planShrinkage(c: Context): Promise<Shrinkage> {
+export async function planScaleDown(c: Context): Promise<ScaleDownPlan> {
   const servers = await c.children(OBServer);
-  const priority = (server: Server): number => Number(annotationOf(server, 'deletion-priority')) || 0;
+  const priority = (server: Server): number =>
+    Number(getOceanbaseAnnotation(server, 'deletion-priority')) || 0;
   const age = ({ metadata }: Server): number => Date.parse(metadata.creationTimestamp ?? '');
-  const staying = servers
-    .filter(isSound)
+  const remaining = servers
+    .filter(isViableServer)
     .toSorted((a, b) => priority(a) - priority(b) || age(a) - age(b))
     .slice(0, c.spec.topology.replica);
-  return { delete: servers.filter((server) => !staying.includes(server)).map(refOf) };
+  return { delete: servers.filter((server) => !remaining.includes(server)).map(refOf) };
 }
 
-export async function planReplacement(c: Context): Promise<Replacement> {
-  const servers = (await c.children(OBServer)).filter(isSound);
+export async function planReplacement(c: Context): Promise<ReplacementPlan> {
+  const servers = (await c.children(OBServer)).filter(isViableServer);
   const spares = servers.length - c.spec.topology.replica;
   return {
     replace: servers
       .filter((server) => isOutdated(server, c.spec))
-      .map((server, index) => ({ ...refOf(server), by: index < spares ? undefined : drawName(c) })),
+      .map((server, index) => ({ ...refOf(server), by: index < spares ? undefined : generateServerName(c) })),
   };
 }

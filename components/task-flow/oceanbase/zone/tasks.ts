@@ -1,24 +1,25 @@
 import { builders, failed, isGoing, refOf } from 'drover/operator';
 import type { Attempt, Look } from 'drover/operator';
-import { rowsOf } from '../database/session.js';
+import { listRows } from '../database/session.js';
 import {
-  allAre,
+  allHaveStatus,
   clusterNameOf,
-  databaseOf,
+  connectToOwnCluster,
   FINALIZERS,
-  inheritedFrom,
-  isSound,
-  kinOf,
+  inheritedAnnotations,
+  isViableServer,
+  listSiblings,
   zoneInUse,
 } from '../family.js';
 import { OBServer, OBZone } from '../kinds/cluster.js';
-import type { Growth, Replacement, Shrinkage } from './plans.js';
+import type { ScaleUpPlan, ReplacementPlan, ScaleDownPlan } from './plans.js';
 
 const { task, wait, each } = builders(OBZone);
 
 /** Returns the zone's state in the database, or undefined if the database does not have the zone. */
 export const stateInDatabase = async (c: Look<typeof OBZone>): Promise<string | undefined> =>
-  (await rowsOf(await databaseOf(c), 'zones')).find(({ name }) => name === c.spec.topology.zone)?.status;
+  (await listRows(await connectToOwnCluster(c), 'zones')).find(({ name }) => name === c.spec.topology.zone)
+    ?.status;
 
 /** Creates a task that sends a zone statement if the zone's state requires it. */
 const zoneTask = (
@@ -29,11 +30,11 @@ const zoneTask = (
   task(name, {
     async run(c) {
       if (!isDue(await stateInDatabase(c))) return undefined;
-      const db = await databaseOf(c);
+      const db = await connectToOwnCluster(c);
       const { zone } = c.spec.topology;
       if (c.status === 'deleting') {
         // If another OBZone exists for the same zone, deleting this one removes only its own servers.
-        if ((await kinOf(c, OBZone)).some(({ spec }) => spec.topology.zone === zone)) return undefined;
+        if ((await listSiblings(c, OBZone)).some(({ spec }) => spec.topology.zone === zone)) return undefined;
         const pool = (await db.list('pools')).find((one) => one.zone === zone);
         if (pool !== undefined) return zoneInUse(pool);
       }
@@ -53,14 +54,14 @@ async function ensureServer(c: Attempt<typeof OBZone>, name: string): Promise<vo
     metadata: {
       name,
       labels: { 'ref-obcluster': clusterNameOf(c.object), 'ref-obzone': c.name },
-      annotations: inheritedFrom(c.object),
+      annotations: inheritedAnnotations(c.object),
       finalizers: [FINALIZERS.server],
     },
     spec: { ...shared, zone, nodeSelector, affinity, tolerations },
   });
 }
 
-export const createServers = task<Growth>('create observer', {
+export const createServers = task<ScaleUpPlan>('create observer', {
   async run(c) {
     for (const name of c.plan.create) await ensureServer(c, name);
   },
@@ -68,18 +69,18 @@ export const createServers = task<Growth>('create observer', {
 
 export const waitBootstrapReady = wait('wait observer bootstrap ready', {
   async until(c) {
-    const servers = (await c.children(OBServer)).filter(isSound);
+    const servers = (await c.children(OBServer)).filter(isViableServer);
     if (servers.length === 0) throw failed('NoServer', 'the zone has no server to bootstrap with');
-    return allAre(servers, 'bootstrap ready', 'running');
+    return allHaveStatus(servers, 'bootstrap ready', 'running');
   },
 });
 
 /** Does not wait for a server that breaks in the meantime; the next flow replaces it. */
 export const waitRunning = wait('wait observer running', {
-  until: async (c) => allAre((await c.children(OBServer)).filter(isSound), 'running'),
+  until: async (c) => allHaveStatus((await c.children(OBServer)).filter(isViableServer), 'running'),
 });
 
-export const deleteServers = task<Shrinkage>('delete observer', {
+export const deleteServers = task<ScaleDownPlan>('delete observer', {
   async run(c) {
     for (const server of c.plan.delete) await c.remove(OBServer, server);
   },
@@ -90,7 +91,10 @@ export const waitReplicaMatch = wait('wait replica match', {
   async until(c) {
     const servers = await c.children(OBServer);
     // Units cannot migrate to missing servers, so those must be added first.
-    return servers.filter(isSound).length < c.spec.topology.replica || allAre(servers.filter(isGoing));
+    return (
+      servers.filter(isViableServer).length < c.spec.topology.replica ||
+      allHaveStatus(servers.filter(isGoing))
+    );
   },
 });
 
@@ -102,10 +106,10 @@ export const deleteAllServers = task('delete all observer', {
 
 export const waitServersDeleted = wait('wait observer deleted', {
   deadline: '168h',
-  until: async (c) => allAre(await c.children(OBServer)),
+  until: async (c) => allHaveStatus(await c.children(OBServer)),
 });
 
-export const replaceServers = each<Replacement>('rolling replace observers', {
+export const replaceServers = each<ReplacementPlan>('rolling replace observers', {
   items: (c) => c.plan.replace.map(({ name }) => name),
   tasks: [
     task('create new observer', {
@@ -119,7 +123,7 @@ export const replaceServers = each<Replacement>('rolling replace observers', {
       async run(c) {
         const old = c.plan.replace.find(({ name }) => name === c.item);
         const others = (await c.children(OBServer)).filter(
-          (server) => isSound(server) && server.metadata.name !== c.item,
+          (server) => isViableServer(server) && server.metadata.name !== c.item,
         );
         // If the replacement server has broken, keep the old one. A later flow tries again.
         if (old !== undefined && others.length >= c.spec.topology.replica) await c.remove(OBServer, old);

@@ -2,18 +2,18 @@
 import type { IncomingMessage } from 'node:http';
 import { TERRAFORM_GROUP } from '../../../../api/terraform/kind-names.js';
 import { SERVER_AUDIENCE, type RunPin } from '../../../../api/terraform/run-pin.js';
-import type { Access, CallerReview } from '../../../../kube/caller.js';
-import type { KeyRing } from '../../../../runtime/encryption/key-ring.js';
-import { isServerToken, readToken, type TokenBearer } from '../../shared/server-tokens.js';
-import { Refusal } from '../http/refusal.js';
+import type { CallerPermission, CallerReview } from '../../../../kube/caller.js';
+import type { Keyring } from '../../../../runtime/encryption/key-ring.js';
+import { isServerToken, verifyServerToken, type TokenBearer } from '../../shared/server-tokens.js';
+import { RequestRefused } from '../http/refusal.js';
 
-export type Caller =
+export type ServerCaller =
   | TokenBearer
   /** The bearer of a Kubernetes token. Its identity and permissions are reviewed only when a route needs them. */
   | { purpose: 'person'; token: string };
 
 /** The access that a user requests. */
-export interface PersonAccess {
+export interface UserAccess {
   verb: string;
   resource: 'workspaces' | 'terraformruns';
   subresource?: string;
@@ -22,16 +22,16 @@ export interface PersonAccess {
 }
 
 /** Asks the API server whether the bearer of a token has the given access. */
-export type ReviewPerson = (token: string, access: PersonAccess) => Promise<CallerReview>;
+export type ReviewUser = (token: string, access: UserAccess) => Promise<CallerReview>;
 
-/** Builds a {@link ReviewPerson} on a TokenReview and a SubjectAccessReview. */
-export const reviewPersonBy =
+/** Builds a {@link ReviewUser} on a TokenReview and a SubjectAccessReview. */
+export const createUserReviewer =
   (
     review: (
       token: string,
-      options: { access: Access; words: string; audience: string },
+      options: { access: CallerPermission; action: string; audience: string },
     ) => Promise<CallerReview>,
-  ): ReviewPerson =>
+  ): ReviewUser =>
   (token, { verb, resource, subresource, namespace, name }) =>
     review(token, {
       access: {
@@ -44,7 +44,7 @@ export const reviewPersonBy =
           ...(subresource !== undefined && { subresource }),
         },
       },
-      words: `${verb} ${resource}.${TERRAFORM_GROUP}${subresource === undefined ? '' : `/${subresource}`} ${namespace}/${name}`,
+      action: `${verb} ${resource}.${TERRAFORM_GROUP}${subresource === undefined ? '' : `/${subresource}`} ${namespace}/${name}`,
       audience: SERVER_AUDIENCE,
     });
 
@@ -53,16 +53,17 @@ export const reviewPersonBy =
  *
  * @throws RequestRefused `Unauthenticated`
  */
-export async function callerOf(request: IncomingMessage, ring: KeyRing): Promise<Caller> {
+export async function authenticateCaller(request: IncomingMessage, keyring: Keyring): Promise<ServerCaller> {
   const token = tokenOf(request.headers.authorization);
   if (token === undefined)
-    throw new Refusal(
+    throw new RequestRefused(
       'Unauthenticated',
       'missing token; send it as Authorization: Bearer TOKEN, or as the basic auth password',
     );
   if (!isServerToken(token)) return { purpose: 'person', token };
-  const bearer = await readToken(ring, token);
-  if (bearer === undefined) throw new Refusal('Unauthenticated', 'the token was not issued by this server');
+  const bearer = await verifyServerToken(keyring, token);
+  if (bearer === undefined)
+    throw new RequestRefused('Unauthenticated', 'the token was not issued by this server');
   return bearer;
 }
 
@@ -81,27 +82,27 @@ function tokenOf(header: string | undefined): string | undefined {
 }
 
 /** @throws RequestRefused `Forbidden` unless the caller's token has one of these purposes */
-export function allow(caller: Caller, ...purposes: TokenBearer['purpose'][]): void {
+export function requirePurpose(caller: ServerCaller, ...purposes: TokenBearer['purpose'][]): void {
   if (!purposes.some((purpose) => purpose === caller.purpose))
-    throw new Refusal(
+    throw new RequestRefused(
       'Forbidden',
       `this request is allowed only for ${purposes.join(' and ')}, not for ${caller.purpose}`,
     );
 }
 
 /** @throws RequestRefused `Forbidden` unless the caller is a worker or the workspace's agent pool */
-export function allowWorker(caller: Caller, pin: Pick<RunPin, 'executionMode' | 'agentPool'>): void {
+export function requireWorker(caller: ServerCaller, pin: Pick<RunPin, 'executionMode' | 'agentPool'>): void {
   if (caller.purpose === 'worker') return;
   const isOfPool = caller.purpose === 'pool' && pin.executionMode === 'agent' && pin.agentPool === caller.id;
   if (!isOfPool)
-    throw new Refusal(
+    throw new RequestRefused(
       'Forbidden',
       'this request is allowed only for a worker or the agent pool of the workspace',
     );
 }
 
 /** @throws RequestRefused `Forbidden` unless the caller has the operation's token */
-export function allowOperation(caller: Caller, operation: string): void {
+export function requireOperationToken(caller: ServerCaller, operation: string): void {
   if (caller.purpose === 'operation' && caller.id === operation) return;
-  throw new Refusal('Forbidden', 'the token does not belong to this operation');
+  throw new RequestRefused('Forbidden', 'the token does not belong to this operation');
 }

@@ -3,21 +3,21 @@ import { createHash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { accountUser } from '../../../../api/core/service-account.js';
 import { jobName } from '../../../../api/terraform/operation-terms.js';
-import { accountIn } from '../../../../api/terraform/pinned-specs.js';
+import { getRunServiceAccount } from '../../../../api/terraform/pinned-specs.js';
 import type { RunPin } from '../../../../api/terraform/run-pin.js';
 import type { TokenPod } from '../../../../kube/caller.js';
-import type { Caller } from './callers.js';
+import type { ServerCaller } from './callers.js';
 
 /** Asks the API server which pod a token was issued to. */
 export type ReviewPod = (token: string) => Promise<TokenPod | undefined>;
 
 /** How long a token review is cached. A runner sends a request every second. */
-const KNOWN_MS = 60_000;
-const MAX_KNOWN = 1000;
+const CACHE_TTL_MS = 60_000;
+const MAX_CACHE_ENTRIES = 1000;
 
 /** Caches token reviews for a minute. The cache holds only digests of the tokens. */
-export function rememberPods(review: ReviewPod): ReviewPod {
-  const known = new LRUCache<string, TokenPod>({ max: MAX_KNOWN, ttl: KNOWN_MS });
+export function cachePodReviews(review: ReviewPod): ReviewPod {
+  const known = new LRUCache<string, TokenPod>({ max: MAX_CACHE_ENTRIES, ttl: CACHE_TTL_MS });
   return async (token) => {
     const digest = createHash('sha256').update(token).digest('hex');
     const found = known.get(digest) ?? (await review(token));
@@ -30,13 +30,13 @@ export function rememberPods(review: ReviewPod): ReviewPod {
  * Treats a pod of the operation's Job that runs as the workspace's service account as the bearer of the operation's
  * token. Any other caller is returned unchanged.
  */
-export async function callerOrPod(
-  caller: Caller,
+export async function resolveJobPodCaller(
+  caller: ServerCaller,
   { id, pin }: { id: string; pin: RunPin },
   review: ReviewPod,
-): Promise<Caller> {
+): Promise<ServerCaller> {
   if (caller.purpose !== 'person' || pin.executionMode !== 'k8s') return caller;
-  const account = accountIn(pin.specs);
+  const account = getRunServiceAccount(pin.specs);
   const found = account === undefined ? undefined : await review(caller.token);
   if (found === undefined || found.user !== accountUser(pin.namespace, account)) return caller;
   const job = jobName(id);
@@ -45,7 +45,7 @@ export async function callerOrPod(
 }
 
 /** The user names of the service accounts of Drover's components. */
-export interface ProgramAccounts {
+export interface ComponentAccounts {
   bridge?: string;
   worker?: string;
 }
@@ -54,10 +54,10 @@ export interface ProgramAccounts {
  * Treats a pod that runs as the bridge's or the worker's service account as that component. Any other caller is
  * returned unchanged.
  */
-export async function callerOrProgram(
-  caller: Caller,
-  { accounts = {}, reviewPod }: { accounts?: ProgramAccounts; reviewPod: ReviewPod },
-): Promise<Caller> {
+export async function resolveComponentCaller(
+  caller: ServerCaller,
+  { accounts = {}, reviewPod }: { accounts?: ComponentAccounts; reviewPod: ReviewPod },
+): Promise<ServerCaller> {
   const known = (['bridge', 'worker'] as const).filter((each) => accounts[each] !== undefined);
   if (caller.purpose !== 'person' || known.length === 0) return caller;
   const found = await reviewPod(caller.token);

@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import type { z } from 'zod';
 import { parseJson } from '../../../../api/core/json.js';
 import { DIGEST_HEADER } from '../../../../api/terraform/operation.js';
-import { Refusal } from './refusal.js';
+import { RequestRefused } from './refusal.js';
 
 const DIGEST = /^[0-9a-f]{64}$/;
 /** The maximum number of validation errors reported for a body. */
@@ -15,17 +15,17 @@ const MAX_PROBLEMS = 5;
  *
  * @throws RequestRefused `BadRequest`, `TooLarge`
  */
-export async function readJson<T>(
+export async function readJsonBody<T>(
   request: IncomingMessage,
   { schema, maxBytes }: { schema: z.ZodType<T>; maxBytes: number },
 ): Promise<T> {
-  return parseBody(await readAll(request, maxBytes), schema);
+  return parseBody(await readWholeBody(request, maxBytes), schema);
 }
 
 /** Reads the whole body. @throws RequestRefused `TooLarge` */
-export async function readAll(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
+export async function readWholeBody(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
-  for await (const chunk of readBytes(request, maxBytes)) chunks.push(chunk);
+  for await (const chunk of streamBody(request, maxBytes)) chunks.push(chunk);
   return Buffer.concat(chunks);
 }
 
@@ -36,12 +36,13 @@ export function parseBody<T>(body: Buffer, schema: z.ZodType<T>): T {
   const problems = read.error.issues.map(
     ({ path, message }) => `${path.join('.') || 'the body'}: ${message}`,
   );
-  throw new Refusal('BadRequest', problems.slice(0, MAX_PROBLEMS).join('; '));
+  throw new RequestRefused('BadRequest', problems.slice(0, MAX_PROBLEMS).join('; '));
 }
 
 /** Streams the body. @throws RequestRefused `TooLarge` */
-export async function* readBytes(request: IncomingMessage, maxBytes: number): AsyncIterable<Uint8Array> {
-  const tooLarge = (): Refusal => new Refusal('TooLarge', `the body exceeds the limit of ${maxBytes} bytes`);
+export async function* streamBody(request: IncomingMessage, maxBytes: number): AsyncIterable<Uint8Array> {
+  const tooLarge = (): RequestRefused =>
+    new RequestRefused('TooLarge', `the body exceeds the limit of ${maxBytes} bytes`);
   if (Number(request.headers['content-length'] ?? 0) > maxBytes) throw tooLarge();
   let bytes = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
@@ -56,22 +57,23 @@ export async function* readBytes(request: IncomingMessage, maxBytes: number): As
  *
  * @returns a function that checks the actual digest and throws RequestRefused `DigestMismatch`
  */
-export function saidDigest(request: IncomingMessage): (found: string) => void {
-  const said = request.headers[DIGEST_HEADER];
-  if (typeof said !== 'string' || !DIGEST.test(said))
-    throw new Refusal(
+export function createDigestVerifier(request: IncomingMessage): (found: string) => void {
+  const declared = request.headers[DIGEST_HEADER];
+  if (typeof declared !== 'string' || !DIGEST.test(declared))
+    throw new RequestRefused(
       'BadRequest',
       `header ${DIGEST_HEADER} must be the SHA-256 of the body, as 64 hexadecimal digits`,
     );
   return (found) => {
-    if (found !== said) throw new Refusal('DigestMismatch', `the body has digest ${found}, not ${said}`);
+    if (found !== declared)
+      throw new RequestRefused('DigestMismatch', `the body has digest ${found}, not ${declared}`);
   };
 }
 
 /** Passes bytes through and verifies them against the request's Content-MD5. @throws RequestRefused `DigestMismatch` */
-export async function* withMd5(
+export async function* verifyMd5(
   source: AsyncIterable<Uint8Array>,
-  said: string | undefined,
+  declared: string | undefined,
 ): AsyncIterable<Uint8Array> {
   const hash = createHash('md5');
   for await (const chunk of source) {
@@ -79,9 +81,9 @@ export async function* withMd5(
     yield chunk;
   }
   const found = hash.digest('base64');
-  if (found !== said)
-    throw new Refusal(
+  if (found !== declared)
+    throw new RequestRefused(
       'DigestMismatch',
-      `the body has Content-MD5 ${found}, but the request declared ${said ?? 'none'}`,
+      `the body has Content-MD5 ${found}, but the request declared ${declared ?? 'none'}`,
     );
 }

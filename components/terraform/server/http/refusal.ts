@@ -4,7 +4,7 @@ import { BlobMissing, StoreDamaged, StoreUnavailable } from '../../store/backend
 import { StoreRefused } from '../../store/refused.js';
 
 /** The request was rejected and had no effect. */
-export class Refusal extends Error {
+export class RequestRefused extends Error {
   override readonly name = 'Refusal';
   readonly reason: OperationErrorReason;
 
@@ -14,7 +14,7 @@ export class Refusal extends Error {
   }
 }
 
-export interface ErrorAnswer {
+export interface ErrorResponse {
   status: number;
   reason: string;
   message: string;
@@ -22,8 +22,8 @@ export interface ErrorAnswer {
   isFault: boolean;
 }
 
-export function answerOf(error: unknown): ErrorAnswer {
-  if (error instanceof Refusal) {
+export function toErrorResponse(error: unknown): ErrorResponse {
+  if (error instanceof RequestRefused) {
     const { reason, message } = error;
     return { status: OPERATION_ERRORS[reason], reason, message, isFault: false };
   }

@@ -1,8 +1,8 @@
 /** Types for routes and their responses. */
 import type { IncomingMessage } from 'node:http';
-import type { Caller } from '../auth/callers.js';
+import type { ServerCaller } from '../auth/callers.js';
 
-export type Answer =
+export type RouteResponse =
   | { kind: 'json'; body: unknown; status?: number }
   /** A byte stream. `digest` is its SHA-256 and `bytes` its length, if known. */
   | { kind: 'bytes'; source: AsyncIterable<Uint8Array>; digest?: string; bytes?: number; type?: string }
@@ -16,7 +16,7 @@ export interface RouteRequest {
   /** The path segments that the route's pattern captures, in order. */
   parts: string[];
   query: URLSearchParams;
-  caller: Caller;
+  caller: ServerCaller;
   /** Aborted when the client disconnects. */
   signal: AbortSignal;
 }
@@ -27,10 +27,10 @@ export interface Route {
   pattern: RegExp;
   /** The route's name in metrics and logs. */
   name: string;
-  handle: (request: RouteRequest) => Promise<Answer>;
+  handle: (request: RouteRequest) => Promise<RouteResponse>;
 }
 
-export const json = (body: unknown, status?: number): Answer => ({
+export const jsonResponse = (body: unknown, status?: number): RouteResponse => ({
   kind: 'json',
   body,
   ...(status !== undefined && { status }),

@@ -6,26 +6,26 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { Logger } from 'pino';
 import { DIGEST_HEADER } from '../../../../api/terraform/operation.js';
-import type { Caller } from '../auth/callers.js';
+import type { ServerCaller } from '../auth/callers.js';
 import type { ServerMetrics } from '../metrics.js';
-import { Refusal, answerOf, type ErrorAnswer } from './refusal.js';
-import type { Answer, Route } from './route.js';
+import { RequestRefused, toErrorResponse, type ErrorResponse } from './refusal.js';
+import type { RouteResponse, Route } from './route.js';
 import { requestUrl } from '../../../../runtime/request-url.js';
 
-export interface ServeOptions {
+export interface RouteServerOptions {
   routes: readonly Route[];
-  callerOf: (request: IncomingMessage) => Promise<Caller>;
+  authenticate: (request: IncomingMessage) => Promise<ServerCaller>;
   /** If unset, the server uses plain HTTP. */
   tls?: { cert: string; key: string };
   /** Formats error responses. The default format is `{error: {reason, message}}`. */
-  errors?: (answer: ErrorAnswer) => { type: string; body: unknown };
+  errors?: (answer: ErrorResponse) => { type: string; body: unknown };
   /** The time limit for receiving a request. The default allows for a 256 MiB state over a slow link. */
   requestMs?: number;
   metrics: ServerMetrics;
   log: Logger;
 }
 
-const plainErrors = ({ reason, message }: ErrorAnswer): { type: string; body: unknown } => ({
+const plainErrors = ({ reason, message }: ErrorResponse): { type: string; body: unknown } => ({
   type: JSON_TYPE,
   body: { error: { reason, message } },
 });
@@ -40,7 +40,7 @@ const IDLE_MS = 120_000;
 const DRAIN_MS = 5000;
 
 /** Creates a server that is not listening yet. */
-export function createRouteServer(options: ServeOptions): Server {
+export function createRouteServer(options: RouteServerOptions): Server {
   const listener: RequestListener = (request, response) => {
     void serve(request, response, options);
   };
@@ -57,11 +57,11 @@ export function createRouteServer(options: ServeOptions): Server {
 async function serve(
   request: IncomingMessage,
   response: ServerResponse,
-  { routes, callerOf, errors = plainErrors, metrics, log }: ServeOptions,
+  { routes, authenticate, errors = plainErrors, metrics, log }: RouteServerOptions,
 ): Promise<void> {
-  const refuse = (answer: ErrorAnswer): void => sendError(request, response, answer.status, errors(answer));
-  const gone = new AbortController();
-  response.once('close', () => gone.abort());
+  const refuse = (answer: ErrorResponse): void => sendError(request, response, answer.status, errors(answer));
+  const disconnected = new AbortController();
+  response.once('close', () => disconnected.abort());
   const began = performance.now();
   const url = requestUrl(request);
   const route = routes.find(({ method, pattern }) => method === request.method && pattern.test(url.pathname));
@@ -71,24 +71,25 @@ async function serve(
       refuse({ status: 404, reason: 'UnknownRequest', message: 'not found', isFault: false });
       return;
     }
-    const caller = await callerOf(request);
+    const caller = await authenticate(request);
     const parts = route.pattern.exec(url.pathname)!.slice(1).map(decodePart);
     const answer = await route.handle({
       request,
       parts,
       query: url.searchParams,
       caller,
-      signal: gone.signal,
+      signal: disconnected.signal,
     });
     await send(response, answer);
   } catch (error) {
-    const answer = answerOf(error);
-    if (answer.isFault && !gone.signal.aborted) log.error({ err: error, route: name }, 'request failed');
+    const answer = toErrorResponse(error);
+    if (answer.isFault && !disconnected.signal.aborted)
+      log.error({ err: error, route: name }, 'request failed');
     // The response has already started, so abort the connection to show the client that it is incomplete.
     if (response.headersSent) response.destroy();
     else refuse(answer);
   } finally {
-    metrics.answered(name, response.statusCode, (performance.now() - began) / 1000);
+    metrics.recordRequest(name, response.statusCode, (performance.now() - began) / 1000);
   }
 }
 
@@ -96,11 +97,11 @@ function decodePart(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {
-    throw new Refusal('BadRequest', 'the path contains invalid percent-encoding');
+    throw new RequestRefused('BadRequest', 'the path contains invalid percent-encoding');
   }
 }
 
-async function send(response: ServerResponse, answer: Answer): Promise<void> {
+async function send(response: ServerResponse, answer: RouteResponse): Promise<void> {
   switch (answer.kind) {
     case 'nothing':
       response.writeHead(204).end();
@@ -122,12 +123,12 @@ async function send(response: ServerResponse, answer: Answer): Promise<void> {
         ...(digest !== undefined && { [DIGEST_HEADER]: digest }),
         ...(bytes !== undefined && { 'content-length': bytes }),
       });
-      await pipeline(Readable.from(resumed(first, chunks)), response);
+      await pipeline(Readable.from(resumeStream(first, chunks)), response);
     }
   }
 }
 
-async function* resumed(
+async function* resumeStream(
   first: IteratorResult<Uint8Array>,
   chunks: AsyncIterator<Uint8Array>,
 ): AsyncIterable<Uint8Array> {

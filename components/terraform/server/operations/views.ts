@@ -11,14 +11,14 @@ import type { OperationState } from '../../store/operations.js';
 import type { VersionRow } from '../../store/rows.js';
 
 /** Returns an operation's record. The store keeps the fields that it does not interpret exactly as it received them. */
-export const recordOf = ({ operation }: OperationState): OperationRecord =>
+export const operationRecordOf = ({ operation }: OperationState): OperationRecord =>
   operation.record as OperationRecord;
 
-export function viewOf(state: OperationState): OperationView {
+export function toOperationView(state: OperationState): OperationView {
   const { operation, beat, revision } = state;
   return {
     operation: operation.spec as Operation,
-    record: recordOf(state),
+    record: operationRecordOf(state),
     revision,
     ...(beat !== undefined && { heartbeatAt: beat.at, step: beat.step as OperationStep }),
     moves: (beat?.moves ?? []) as ResourceMove[],
@@ -26,7 +26,7 @@ export function viewOf(state: OperationState): OperationView {
   };
 }
 
-export const stateAnswerOf = ({ content, facts, kind }: VersionRow): StateAnswer => ({
+export const toStateAnswer = ({ content, facts, kind }: VersionRow): StateAnswer => ({
   digest: content.digest,
   facts,
   isFinal: kind === 'final',

@@ -3,7 +3,7 @@ import type { EngineIdentity } from '../../../../api/terraform/engine.js';
 import type { Operation } from '../../../../api/terraform/operation.js';
 import type { OperationResult } from '../../../../api/terraform/operation-result.js';
 import type {
-  ArtefactName,
+  ArtifactName,
   Digest,
   OperationId,
   OperationKind,
@@ -13,7 +13,7 @@ import type { PlanFacts } from '../../../../api/terraform/plan-facts.js';
 import type { RunPin, RunSnapshot } from '../../../../api/terraform/run-pin.js';
 import type { ArtefactRow, OperationRow } from '../../store/rows.js';
 import type { StateStore } from '../../store/state-store.js';
-import { Refusal } from '../http/refusal.js';
+import { RequestRefused } from '../http/refusal.js';
 
 export interface PinnedRun {
   pin: RunPin;
@@ -22,23 +22,23 @@ export interface PinnedRun {
 }
 
 /** A stored plan that the engine completed successfully. */
-export interface MadePlan {
+export interface StoredPlan {
   digest: Digest;
   facts: PlanFacts;
   engine: EngineIdentity;
 }
 
 /** @throws StoreRefused `UnknownRun` */
-export async function pinnedRun({ runs }: StateStore, run: string): Promise<PinnedRun> {
+export async function readPinnedRun({ runs }: StateStore, run: string): Promise<PinnedRun> {
   const { pin, workspace, endedAt } = await runs.pinOf(run);
   return { pin: pin as RunPin, workspace, isOver: endedAt !== undefined };
 }
 
 /** Reads a run's snapshot. Returns undefined if it has not been taken yet. */
-export const snapshotOf = async ({ runs }: StateStore, run: string): Promise<RunSnapshot | undefined> =>
+export const readRunSnapshot = async ({ runs }: StateStore, run: string): Promise<RunSnapshot | undefined> =>
   (await runs.once(run, 'snapshot')) as RunSnapshot | undefined;
 
-export async function artefactOf(
+export async function findRunArtefact(
   { runs }: StateStore,
   run: string,
   name: string,
@@ -47,11 +47,11 @@ export async function artefactOf(
 }
 
 /** Returns the latest plan of a run, or undefined if there is no plan to apply. */
-export async function madePlan(store: StateStore, run: string): Promise<MadePlan | undefined> {
-  const { pin } = await pinnedRun(store, run);
-  const snapshot = await snapshotOf(store, run);
+export async function findStoredPlan(store: StateStore, run: string): Promise<StoredPlan | undefined> {
+  const { pin } = await readPinnedRun(store, run);
+  const snapshot = await readRunSnapshot(store, run);
   const artefacts = new Map((await store.runs.artefacts(run)).map((row) => [row.name, row]));
-  const result = planResult(await store.operations.ofRun(run));
+  const result = lastPlanResult(await store.operations.ofRun(run));
   const [planFile, variables] = [artefacts.get('planFile'), artefacts.get('variables')];
   if (snapshot === undefined || planFile === undefined || variables === undefined) return undefined;
   if (result?.plan === undefined || result.engine === undefined) return undefined;
@@ -75,7 +75,7 @@ export async function madePlan(store: StateStore, run: string): Promise<MadePlan
 }
 
 /** Returns the result of the last plan operation, if it has ended. */
-function planResult(operations: readonly OperationRow[]): OperationResult | undefined {
+function lastPlanResult(operations: readonly OperationRow[]): OperationResult | undefined {
   const plans = operations.filter(({ kind }) => kind === 'plan');
   const record = plans.sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true })).at(-1)?.record;
   return record?.state === 'ended' ? (record.result as OperationResult) : undefined;
@@ -86,16 +86,19 @@ function planResult(operations: readonly OperationRow[]): OperationResult | unde
  *
  * @throws RequestRefused `UnknownOperation` if the run has not reached that operation
  */
-export async function operationOf(
+export async function buildOperationSpec(
   store: StateStore,
   { id, run, kind }: { id: OperationId; run: string; kind: OperationKind },
 ): Promise<Operation> {
-  const { pin, workspace } = await pinnedRun(store, run);
-  const snapshot = await snapshotOf(store, run);
+  const { pin, workspace } = await readPinnedRun(store, run);
+  const snapshot = await readRunSnapshot(store, run);
   if (snapshot === undefined)
-    throw new Refusal('UnknownOperation', `run ${run} has no snapshot: its inputs have not been fetched`);
+    throw new RequestRefused(
+      'UnknownOperation',
+      `run ${run} has no snapshot: its inputs have not been fetched`,
+    );
   const { archive, variables, lockFile, lineage, serial } = snapshot;
-  const inputs: Partial<Record<ArtefactName, Digest>> = {
+  const inputs: Partial<Record<ArtifactName, Digest>> = {
     archive,
     variables,
     ...(lockFile !== undefined && { lockFile }),
@@ -114,16 +117,16 @@ export async function operationOf(
   const plan: Operation['plan'] = { mode: modeOf(pin), targets, replace };
   if (kind === 'plan') return { ...common, engine, inputs, plan, timeoutMs: pin.planTimeoutMs };
 
-  const made = await madePlan(store, run);
-  if (pin.type !== 'plan_and_apply' || made === undefined)
-    throw new Refusal('UnknownOperation', `run ${run} has no plan to apply`);
+  const storedPlan = await findStoredPlan(store, run);
+  if (pin.type !== 'plan_and_apply' || storedPlan === undefined)
+    throw new RequestRefused('UnknownOperation', `run ${run} has no plan to apply`);
   const [planFile, planLockFile] = await Promise.all([
-    artefactOf(store, run, 'planFile'),
-    artefactOf(store, run, 'planLockFile'),
+    findRunArtefact(store, run, 'planFile'),
+    findRunArtefact(store, run, 'planLockFile'),
   ]);
   return {
     ...common,
-    engine: { ...engine, digest: made.engine.digest },
+    engine: { ...engine, digest: storedPlan.engine.digest },
     inputs: {
       ...inputs,
       planFile: planFile!.digest,

@@ -3,9 +3,9 @@ import { createHash } from 'node:crypto';
 import { MAX_OUTPUTS_BYTES } from '../../../../api/terraform/bounds.js';
 import type { RunPin } from '../../../../api/terraform/run-pin.js';
 import type { StateStore } from '../../store/state-store.js';
-import { Refusal } from '../http/refusal.js';
-import type { Answer } from '../http/route.js';
-import { lookThrough } from '../state-reading.js';
+import { RequestRefused } from '../http/refusal.js';
+import type { RouteResponse } from '../http/route.js';
+import { scanStoredState } from '../state-reading.js';
 
 /**
  * Returns the outputs object of the source workspace's latest final state. It is extracted as a byte range, so no other
@@ -14,36 +14,37 @@ import { lookThrough } from '../state-reading.js';
  * @throws RequestRefused `Forbidden` if the pin names no such source that shares its outputs, `NotStored` if the source
  *   has no state
  */
-export async function remoteOutputs(
+export async function readRemoteOutputs(
   { versions }: Pick<StateStore, 'versions'>,
   { run, specs }: Pick<RunPin, 'run' | 'specs'>,
   dataName: string,
-): Promise<Answer> {
+): Promise<RouteResponse> {
   const source = specs?.remoteData.find((each) => each.dataName === dataName)?.workspace;
   if (source === undefined)
-    throw new Refusal(
+    throw new RequestRefused(
       'Forbidden',
       `the pin of run ${run} has no remote outputs named ${JSON.stringify(dataName)}`,
     );
   const newest = await versions.newest(source);
-  if (newest === undefined) throw new Refusal('NotStored', `the workspace of ${dataName} has no state`);
-  const { outputs } = await lookThrough(versions.read(source, newest));
+  if (newest === undefined)
+    throw new RequestRefused('NotStored', `the workspace of ${dataName} has no state`);
+  const { outputs } = await scanStoredState(versions.read(source, newest));
   const bytes =
     outputs === undefined
       ? Buffer.from('{}')
-      : await cut(versions.read(source, newest), outputs, MAX_OUTPUTS_BYTES);
+      : await readRange(versions.read(source, newest), outputs, MAX_OUTPUTS_BYTES);
   const digest = createHash('sha256').update(bytes).digest('hex');
   return { kind: 'bytes', source: once(bytes), digest, bytes: bytes.length, type: 'application/json' };
 }
 
 /** Reads the bytes from `start` up to `end`. @throws RequestRefused `TooLarge` */
-async function cut(
+async function readRange(
   source: AsyncIterable<Uint8Array>,
   { start, end }: { start: number; end: number },
   maxBytes: number,
 ): Promise<Buffer> {
   if (end - start > maxBytes)
-    throw new Refusal('TooLarge', `the outputs have ${end - start} bytes; the limit is ${maxBytes}`);
+    throw new RequestRefused('TooLarge', `the outputs have ${end - start} bytes; the limit is ${maxBytes}`);
   const parts: Uint8Array[] = [];
   let at = 0;
   for await (const chunk of source) {

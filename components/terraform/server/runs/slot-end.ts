@@ -4,7 +4,7 @@
  */
 import type { OperationRecord } from '../../../../api/terraform/operation.js';
 import type { OperationResult } from '../../../../api/terraform/operation-result.js';
-import { judgeApplyRecord, judgePlan } from '../../../../api/terraform/verdict.js';
+import { evaluateApplyRecord, evaluatePlanResult } from '../../../../api/terraform/verdict.js';
 import type { OperationRow, RecoveryHolding } from '../../store/rows.js';
 import type { SlotEnd } from '../../store/slots.js';
 
@@ -14,7 +14,10 @@ import type { SlotEnd } from '../../store/slots.js';
  * @param operations the operations of the run that holds the slot
  * @param over the recovery from which that run took over the slot
  */
-export function slotEnd(operations: readonly OperationRow[], over: RecoveryHolding | undefined): SlotEnd {
+export function decideSlotEnd(
+  operations: readonly OperationRow[],
+  over: RecoveryHolding | undefined,
+): SlotEnd {
   const apply = operations.find(({ kind }) => kind === 'apply');
   const record = apply?.record as OperationRecord | undefined;
   if (record?.state === 'started') {
@@ -23,19 +26,19 @@ export function slotEnd(operations: readonly OperationRow[], over: RecoveryHoldi
       message: `apply ${apply?.id} has started and has not ended; interrupt it, or record its end first`,
     };
   }
-  const verdict = record === undefined ? undefined : judgeApplyRecord(record);
+  const verdict = record === undefined ? undefined : evaluateApplyRecord(record);
   if (verdict?.phase === 'apply_unknown')
     return { kind: 'recovery', reason: `${verdict.reason}: ${verdict.message}` };
   // A run that did not resolve the unknown outcome returns the slot to the recovery.
-  if (over !== undefined && verdict?.phase !== 'applied' && !hasNothingToDo(operations))
+  if (over !== undefined && verdict?.phase !== 'applied' && !planHasNoChanges(operations))
     return { kind: 'back', to: over };
   return { kind: 'free' };
 }
 
-function hasNothingToDo(operations: readonly OperationRow[]): boolean {
+function planHasNoChanges(operations: readonly OperationRow[]): boolean {
   return operations.some(({ kind, record }) => {
     if (kind !== 'plan' || record.state !== 'ended') return false;
-    const verdict = judgePlan(record.result as OperationResult);
+    const verdict = evaluatePlanResult(record.result as OperationResult);
     return verdict.phase === 'planned' && !verdict.hasChanges;
   });
 }

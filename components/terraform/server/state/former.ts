@@ -8,7 +8,7 @@ import type { StateStore } from '../../store/state-store.js';
  *
  * @returns undefined if there is none, if its resources were destroyed, or if a user has declined its state
  */
-export async function formerOf(
+export async function findFormerWorkspace(
   { namesakes, slots, versions }: StateStore,
   workspace: string,
   { object, startsEmpty }: WorkspaceRow,

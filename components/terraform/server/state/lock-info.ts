@@ -17,7 +17,7 @@ export interface LockInfo {
 export const lockBody = z.looseObject({ ID: z.string().min(1).max(200) });
 
 /** Describes the holder of a workspace in the format that an engine shows to its user. */
-export function holderOf({ held, locked }: Pick<WorkspaceRow, 'held' | 'locked'>): LockInfo {
+export function describeLockHolder({ held, locked }: Pick<WorkspaceRow, 'held' | 'locked'>): LockInfo {
   if (held === undefined) {
     return info({
       Operation: 'locked',
@@ -28,8 +28,8 @@ export function holderOf({ held, locked }: Pick<WorkspaceRow, 'held' | 'locked'>
   }
   switch (held.kind) {
     case 'user': {
-      const said = lockBody.safeParse(parseJson(held.info)).data ?? {};
-      return info({ ...said, ID: held.holder, Who: held.user, Created: held.since });
+      const clientInfo = lockBody.safeParse(parseJson(held.info)).data ?? {};
+      return info({ ...clientInfo, ID: held.holder, Who: held.user, Created: held.since });
     }
     case 'run':
       return info({ ID: held.holder, Operation: 'run', Who: `run ${held.holder}`, Created: held.since });

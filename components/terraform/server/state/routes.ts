@@ -5,21 +5,21 @@
 import { MAX_STATE_BYTES } from '../../../../api/terraform/bounds.js';
 import { STATES_PATH } from '../../../../api/terraform/run-pin.js';
 import type { VersionRow, WorkspaceRow } from '../../store/rows.js';
-import { allow, type Caller } from '../auth/callers.js';
+import { requirePurpose, type ServerCaller } from '../auth/callers.js';
 import type { ServerContext } from '../context.js';
-import { parseBody, readAll, readBytes, readJson, withMd5 } from '../http/bodies.js';
-import { Refusal } from '../http/refusal.js';
-import { json, type Answer, type Route, type RouteRequest } from '../http/route.js';
+import { parseBody, readWholeBody, streamBody, readJsonBody, verifyMd5 } from '../http/bodies.js';
+import { RequestRefused } from '../http/refusal.js';
+import { jsonResponse, type RouteResponse, type Route, type RouteRequest } from '../http/route.js';
 import { freeBody, workspaceBody } from '../runs/bodies.js';
-import { slotView } from '../runs/routes.js';
-import { slotEnd } from '../runs/slot-end.js';
-import { keepState, lookThrough, withSerial } from '../state-reading.js';
-import { holderOf, lockBody } from './lock-info.js';
+import { buildSlotView } from '../runs/routes.js';
+import { decideSlotEnd } from '../runs/slot-end.js';
+import { storeCompleteState, scanStoredState, replaceSerial } from '../state-reading.js';
+import { describeLockHolder, lockBody } from './lock-info.js';
 
 const MAX_SMALL_BYTES = 64 * 1024;
 
 /** A request about a workspace. */
-interface Asked extends RouteRequest {
+interface WorkspaceRequest extends RouteRequest {
   workspace: string;
   row: WorkspaceRow;
 }
@@ -28,7 +28,11 @@ export function stateRoutes(context: ServerContext): Route[] {
   const { store } = context;
   const { slots, versions } = store;
 
-  const route = (method: string, path: string, handle: (asked: Asked) => Promise<Answer>): Route => ({
+  const route = (
+    method: string,
+    path: string,
+    handle: (call: WorkspaceRequest) => Promise<RouteResponse>,
+  ): Route => ({
     method,
     name: `state ${method} ${path.replace(/\/.*/, '')}`.trim(),
     pattern: new RegExp(
@@ -42,32 +46,34 @@ export function stateRoutes(context: ServerContext): Route[] {
 
   return [
     route('GET', '', async ({ workspace, row, caller }) => {
-      if (caller.purpose !== 'worker') await allowPerson(context, caller, row, 'get');
-      return stateOf(context, workspace, await versions.newest(workspace));
+      if (caller.purpose !== 'worker') await authorizeUser(context, caller, row, 'get');
+      return stateResponse(context, workspace, await versions.newest(workspace));
     }),
-    route('POST', '', (asked) => postState(context, asked)),
+    route('POST', '', (call) => postState(context, call)),
     route('DELETE', '', () =>
-      Promise.resolve(json({ error: { reason: 'BadRequest', message: 'a state cannot be deleted' } }, 405)),
+      Promise.resolve(
+        jsonResponse({ error: { reason: 'BadRequest', message: 'a state cannot be deleted' } }, 405),
+      ),
     ),
-    route('LOCK', '', (asked) => lock(context, asked)),
-    route('UNLOCK', '', (asked) => unlock(context, asked)),
+    route('LOCK', '', (call) => lock(context, call)),
+    route('UNLOCK', '', (call) => unlock(context, call)),
     route('GET', 'versions', async ({ workspace, row, caller }) => {
-      await allowPerson(context, caller, row, 'get');
-      return json({ versions: (await versions.list(workspace)).map(versionView) });
+      await authorizeUser(context, caller, row, 'get');
+      return jsonResponse({ versions: (await versions.list(workspace)).map(versionView) });
     }),
     route('GET', 'versions/(\\d{1,10})', async ({ workspace, row, caller, parts }) => {
-      await allowPerson(context, caller, row, 'get');
-      return stateOf(context, workspace, await versionOf(context, workspace, Number(parts[0])));
+      await authorizeUser(context, caller, row, 'get');
+      return stateResponse(context, workspace, await readVersion(context, workspace, Number(parts[0])));
     }),
-    route('POST', 'rollback', (asked) => rollBack(context, asked)),
+    route('POST', 'rollback', (call) => rollBack(context, call)),
     route('GET', 'slot', async ({ workspace, row, caller }) => {
       if (caller.purpose !== 'worker' && caller.purpose !== 'bridge')
-        await allowPerson(context, caller, row, 'get');
-      return json(await slotView(context, workspace, row));
+        await authorizeUser(context, caller, row, 'get');
+      return jsonResponse(await buildSlotView(context, workspace, row));
     }),
     route('PUT', 'workspace', async ({ workspace, caller, request }) => {
-      allow(caller, 'bridge');
-      const { namespace, name, locked } = await readJson(request, {
+      requirePurpose(caller, 'bridge');
+      const { namespace, name, locked } = await readJsonBody(request, {
         schema: workspaceBody,
         maxBytes: MAX_SMALL_BYTES,
       });
@@ -76,71 +82,76 @@ export function stateRoutes(context: ServerContext): Route[] {
         object: { namespace, name },
         ...(locked !== undefined && { locked }),
       });
-      return json(await slotView(context, workspace, row));
+      return jsonResponse(await buildSlotView(context, workspace, row));
     }),
     route('POST', 'start-empty', async ({ workspace, caller }) => {
-      allow(caller, 'bridge');
-      return json(await slotView(context, workspace, await slots.startEmpty(workspace)));
+      requirePurpose(caller, 'bridge');
+      return jsonResponse(await buildSlotView(context, workspace, await slots.startEmpty(workspace)));
     }),
     route('POST', 'free', async ({ workspace, caller, request }) => {
-      allow(caller, 'bridge');
-      const { turn } = await readJson(request, { schema: freeBody, maxBytes: MAX_SMALL_BYTES });
-      return json(await slotView(context, workspace, await slots.free(workspace, { turn, judge: slotEnd })));
+      requirePurpose(caller, 'bridge');
+      const { turn } = await readJsonBody(request, { schema: freeBody, maxBytes: MAX_SMALL_BYTES });
+      return jsonResponse(
+        await buildSlotView(context, workspace, await slots.free(workspace, { turn, decide: decideSlotEnd })),
+      );
     }),
   ];
 }
 
 /** The RBAC verbs for users. `get` and `update` apply to `workspaces/state`, and `unlock` to the workspace itself. */
-type PersonVerb = 'get' | 'update' | 'unlock';
+type UserVerb = 'get' | 'update' | 'unlock';
 
 /** Authorizes a Kubernetes user. @returns the user name */
-async function allowPerson(
-  { reviewPerson }: ServerContext,
-  caller: Caller,
+async function authorizeUser(
+  { reviewUser }: ServerContext,
+  caller: ServerCaller,
   { object }: WorkspaceRow,
-  verb: PersonVerb,
+  verb: UserVerb,
 ): Promise<string> {
   if (caller.purpose !== 'person')
-    throw new Refusal(
+    throw new RequestRefused(
       'Forbidden',
       `this request is allowed only for a Kubernetes user, not for ${caller.purpose}`,
     );
   if (object === undefined)
-    throw new Refusal('UnknownOperation', 'the server has no workspace with this UID: it has had no run yet');
-  const review = await reviewPerson(caller.token, {
+    throw new RequestRefused(
+      'UnknownOperation',
+      'the server has no workspace with this UID: it has had no run yet',
+    );
+  const review = await reviewUser(caller.token, {
     verb,
     resource: 'workspaces',
     ...object,
     ...(verb !== 'unlock' && { subresource: 'state' }),
   });
   if (review.kind === 'allowed') return review.user;
-  throw new Refusal(review.status === 401 ? 'Unauthenticated' : 'Forbidden', review.message);
+  throw new RequestRefused(review.status === 401 ? 'Unauthenticated' : 'Forbidden', review.message);
 }
 
 /** Checks an optional permission without rejecting the request. */
-const mayPerson = (context: ServerContext, asked: Asked, verb: PersonVerb): Promise<boolean> =>
-  allowPerson(context, asked.caller, asked.row, verb).then(
+const isUserAllowed = (context: ServerContext, call: WorkspaceRequest, verb: UserVerb): Promise<boolean> =>
+  authorizeUser(context, call.caller, call.row, verb).then(
     () => true,
     (error: unknown) => {
-      if (error instanceof Refusal) return false;
+      if (error instanceof RequestRefused) return false;
       throw error;
     },
   );
 
-function stateOf(
+function stateResponse(
   { store }: ServerContext,
   workspace: string,
   version: VersionRow | undefined,
-): Promise<Answer> {
+): Promise<RouteResponse> {
   if (version === undefined) return Promise.resolve({ kind: 'nothing' });
   const { digest, bytes } = version.content;
   const source = store.versions.read(workspace, version);
   return Promise.resolve({ kind: 'bytes', source, digest, bytes, type: 'application/json' });
 }
 
-async function versionOf({ store }: ServerContext, workspace: string, n: number): Promise<VersionRow> {
+async function readVersion({ store }: ServerContext, workspace: string, n: number): Promise<VersionRow> {
   const version = await store.versions.version(workspace, n);
-  if (version === undefined) throw new Refusal('NotStored', `there is no version ${n}`);
+  if (version === undefined) throw new RequestRefused('NotStored', `there is no version ${n}`);
   return version;
 }
 
@@ -160,71 +171,78 @@ const versionView = ({ n, kind, content, facts, resourceCount, at, turn, by, rol
 
 async function postState(
   context: ServerContext,
-  { workspace, row, caller, query, request }: Asked,
-): Promise<Answer> {
-  const user = await allowPerson(context, caller, row, 'update');
-  const lockId = lockOf(query);
+  { workspace, row, caller, query, request }: WorkspaceRequest,
+): Promise<RouteResponse> {
+  const user = await authorizeUser(context, caller, row, 'update');
+  const lockId = requireLockId(query);
   const md5 = request.headers['content-md5'];
-  const source = withMd5(readBytes(request, MAX_STATE_BYTES), typeof md5 === 'string' ? md5 : undefined);
-  const state = await keepState(context.store.contents, workspace, source).catch((error: unknown) => {
-    // Engines understand only one kind of rejected state, a conflict.
-    const isOfBody = error instanceof Refusal && ['NotWhole', 'DigestMismatch'].includes(error.reason);
-    throw isOfBody ? new Refusal('StateRefused', error.message) : error;
-  });
-  const version = await context.store.versions.addByPerson(workspace, { lock: lockId, user }, state);
+  const source = verifyMd5(streamBody(request, MAX_STATE_BYTES), typeof md5 === 'string' ? md5 : undefined);
+  const state = await storeCompleteState(context.store.contents, workspace, source).catch(
+    (error: unknown) => {
+      // Engines understand only one kind of rejected state, a conflict.
+      const isBodyError =
+        error instanceof RequestRefused && ['NotWhole', 'DigestMismatch'].includes(error.reason);
+      throw isBodyError ? new RequestRefused('StateRefused', error.message) : error;
+    },
+  );
+  const version = await context.store.versions.addByUser(workspace, { lock: lockId, user }, state);
   context.log.info(
     { workspace, user, version: version.n, serial: version.facts.serial },
     'a user stored a state',
   );
-  return json({});
+  return jsonResponse({});
 }
 
-function lockOf(query: URLSearchParams): string {
+function requireLockId(query: URLSearchParams): string {
   const id = query.get('ID') ?? '';
-  if (id === '') throw new Refusal('NotHolder', 'storing a state requires a lock; pass its ID as ?ID=');
+  if (id === '')
+    throw new RequestRefused('NotHolder', 'storing a state requires a lock; pass its ID as ?ID=');
   return id;
 }
 
-async function lock(context: ServerContext, asked: Asked): Promise<Answer> {
-  const { workspace, row, request, caller } = asked;
-  const user = await allowPerson(context, caller, row, 'update');
-  const body = await readJson(request, { schema: lockBody, maxBytes: MAX_SMALL_BYTES });
-  const mayMend = row.held?.kind === 'recovery' && (await mayPerson(context, asked, 'unlock'));
+async function lock(context: ServerContext, call: WorkspaceRequest): Promise<RouteResponse> {
+  const { workspace, row, request, caller } = call;
+  const user = await authorizeUser(context, caller, row, 'update');
+  const body = await readJsonBody(request, { schema: lockBody, maxBytes: MAX_SMALL_BYTES });
+  const mayRepair = row.held?.kind === 'recovery' && (await isUserAllowed(context, call, 'unlock'));
   const taken = await context.store.slots.lock(workspace, {
     id: body.ID,
     info: JSON.stringify(body),
     user,
-    mayMend,
+    mayRepair,
   });
-  return taken.kind === 'locked' ? json({}) : json(holderOf(taken.row), 423);
+  return taken.kind === 'locked' ? jsonResponse({}) : jsonResponse(describeLockHolder(taken.row), 423);
 }
 
-async function unlock(context: ServerContext, asked: Asked): Promise<Answer> {
-  const { workspace, row, request, caller } = asked;
-  const user = await allowPerson(context, caller, row, 'update');
+async function unlock(context: ServerContext, call: WorkspaceRequest): Promise<RouteResponse> {
+  const { workspace, row, request, caller } = call;
+  const user = await authorizeUser(context, caller, row, 'update');
   // Engines send no Content-Length when there is no body.
-  const body = await readAll(request, MAX_SMALL_BYTES);
+  const body = await readWholeBody(request, MAX_SMALL_BYTES);
   const id = body.length === 0 ? undefined : parseBody(body, lockBody).ID;
   const { held } = await context.store.slots.slot(workspace);
   const isForced = id === undefined || (held?.kind === 'user' && held.holder === id && held.user !== user);
-  if (isForced) await allowPerson(context, caller, row, 'unlock');
+  if (isForced) await authorizeUser(context, caller, row, 'unlock');
   await context.store.slots.unlock(workspace, id);
   if (isForced) context.log.info({ workspace, user, held: held?.kind }, 'a user forced an unlock');
-  return json({});
+  return jsonResponse({});
 }
 
 /** Stores an old version as the latest state. Only the digits of the serial change (T8.5, T9.3). */
-async function rollBack(context: ServerContext, { workspace, row, caller, query }: Asked): Promise<Answer> {
+async function rollBack(
+  context: ServerContext,
+  { workspace, row, caller, query }: WorkspaceRequest,
+): Promise<RouteResponse> {
   const { versions, contents } = context.store;
-  const user = await allowPerson(context, caller, row, 'update');
-  const lockId = lockOf(query);
-  const old = await versionOf(context, workspace, Number(query.get('version') ?? NaN));
+  const user = await authorizeUser(context, caller, row, 'update');
+  const lockId = requireLockId(query);
+  const old = await readVersion(context, workspace, Number(query.get('version') ?? NaN));
   const newest = await versions.newest(workspace);
-  if (newest === undefined) throw new Refusal('NotStored', 'the workspace has no state');
-  const { serial } = await lookThrough(versions.read(workspace, old));
-  const bytes = withSerial(versions.read(workspace, old), serial, newest.facts.serial + 1);
-  const state = await keepState(contents, workspace, bytes);
-  const version = await versions.addByPerson(workspace, { lock: lockId, user, rollbackOf: old.n }, state);
+  if (newest === undefined) throw new RequestRefused('NotStored', 'the workspace has no state');
+  const { serial } = await scanStoredState(versions.read(workspace, old));
+  const bytes = replaceSerial(versions.read(workspace, old), serial, newest.facts.serial + 1);
+  const state = await storeCompleteState(contents, workspace, bytes);
+  const version = await versions.addByUser(workspace, { lock: lockId, user, rollbackOf: old.n }, state);
   context.log.info({ workspace, user, to: old.n, version: version.n }, 'a user rolled back the state');
-  return json(versionView(version));
+  return jsonResponse(versionView(version));
 }

@@ -6,11 +6,11 @@ import type { IncomingMessage } from 'node:http';
 import { z } from 'zod';
 import { parseJson } from '../../../../api/core/json.js';
 import { cutText, printable, withoutControls } from '../../../../api/core/text.js';
-import { readAll } from '../http/bodies.js';
-import { Refusal } from '../http/refusal.js';
+import { readWholeBody } from '../http/bodies.js';
+import { RequestRefused } from '../http/refusal.js';
 
 /** The result that a run task reported. */
-export interface SaidResult {
+export interface ReportedTaskResult {
   status: 'running' | 'passed' | 'failed';
   message?: string;
   url?: string;
@@ -84,42 +84,42 @@ const jsonApi = z.object({
 });
 
 /** @throws RequestRefused `UnsupportedMediaType`, `TooLarge`, `InvalidCallback` */
-export async function readCallback(request: IncomingMessage): Promise<SaidResult> {
+export async function readTaskCallback(request: IncomingMessage): Promise<ReportedTaskResult> {
   const type = (request.headers['content-type'] ?? 'application/json').split(';')[0]!.trim().toLowerCase();
   if (!TYPES.includes(type))
-    throw new Refusal(
+    throw new RequestRefused(
       'UnsupportedMediaType',
       `unsupported content type ${cutText(printable(type), 100)}; allowed: ${TYPES.join(', ')}`,
     );
-  return parseCallback((await readAll(request, MAX_CALLBACK_BYTES)).toString('utf8'));
+  return parseCallback((await readWholeBody(request, MAX_CALLBACK_BYTES)).toString('utf8'));
 }
 
-function parseCallback(text: string): SaidResult {
+function parseCallback(text: string): ReportedTaskResult {
   const body = parseJson(text);
   if (typeof body !== 'object' || body === null || Array.isArray(body))
-    throw new Refusal('InvalidCallback', 'the body is not a JSON object');
+    throw new RequestRefused('InvalidCallback', 'the body is not a JSON object');
   if (!('data' in body)) {
-    const { outcomes: brought, ...said } = checked(plain.safeParse(body));
-    return saidOf(said, brought);
+    const { outcomes, ...reported } = unwrapParseResult(plain.safeParse(body));
+    return toReportedResult(reported, outcomes);
   }
-  const { attributes, relationships } = checked(jsonApi.safeParse(body)).data;
-  return saidOf(attributes, relationships?.outcomes?.data);
+  const { attributes, relationships } = unwrapParseResult(jsonApi.safeParse(body)).data;
+  return toReportedResult(attributes, relationships?.outcomes?.data);
 }
 
-function checked<T>(read: z.ZodSafeParseResult<T>): T {
+function unwrapParseResult<T>(read: z.ZodSafeParseResult<T>): T {
   if (read.success) return read.data;
   const problems = read.error.issues.map(
     ({ path, message }) => `${path.join('.') || 'the body'}: ${message}`,
   );
-  throw new Refusal('InvalidCallback', problems.slice(0, MAX_PROBLEMS).join('; '));
+  throw new RequestRefused('InvalidCallback', problems.slice(0, MAX_PROBLEMS).join('; '));
 }
 
-const saidOf = (
+const toReportedResult = (
   { status, message, url: link }: z.infer<typeof result>,
-  brought: z.infer<typeof outcome>[] | null | undefined,
-): SaidResult => ({
+  outcomes: z.infer<typeof outcome>[] | null | undefined,
+): ReportedTaskResult => ({
   status,
   ...(message !== '' && { message }),
   ...(link && { url: link }),
-  ...(brought && brought.length > 0 && { outcomes: JSON.stringify(brought) }),
+  ...(outcomes && outcomes.length > 0 && { outcomes: JSON.stringify(outcomes) }),
 });

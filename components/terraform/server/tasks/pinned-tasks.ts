@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { PinnedRunTask, RunPin } from '../../../../api/terraform/run-pin.js';
 import { pinnedName, type TaskResultView, type TaskStageName } from '../../../../api/terraform/run-task.js';
 import type { TaskRow } from '../../store/rows.js';
-import type { Gate, NewTask } from '../../store/tasks.js';
+import type { TaskGate, NewTask } from '../../store/tasks.js';
 
 const ID_DIGITS = 32;
 
@@ -21,20 +21,20 @@ export function taskResultId({ run, stage, task }: TaskName): string {
 }
 
 /** The subject of a result's token. It is the result's name, so that the ID needs no lookup. */
-export const tokenIdOf = ({ run, stage, task }: TaskName): string => `${run}/${stage}/${task}`;
+export const taskTokenSubject = ({ run, stage, task }: TaskName): string => `${run}/${stage}/${task}`;
 
 /** Parses the subject of a result's token. The task name may contain a `/`. */
-export function nameInToken(id: string): TaskName {
+export function parseTaskTokenSubject(id: string): TaskName {
   const [run = '', stage = '', ...task] = id.split('/');
   return { run, stage, task: task.join('/') };
 }
 
 /** Returns the enabled tasks of a stage. */
-export const tasksOf = ({ tasks = [] }: RunPin, stage: TaskStageName): PinnedRunTask[] =>
+export const tasksForStage = ({ tasks = [] }: RunPin, stage: TaskStageName): PinnedRunTask[] =>
   tasks.filter(({ enabled, stages }) => enabled && stages.includes(stage));
 
 /** Builds the store's description of a task. */
-export function newTaskOf(pin: RunPin, stage: TaskStageName, task: PinnedRunTask): NewTask {
+export function toNewTask(pin: RunPin, stage: TaskStageName, task: PinnedRunTask): NewTask {
   const name = { run: pin.run, stage, task: pinnedName(pin, task) };
   const { timeoutSeconds, maxRunSeconds } = task;
   return {
@@ -46,15 +46,15 @@ export function newTaskOf(pin: RunPin, stage: TaskStageName, task: PinnedRunTask
 }
 
 /** Returns the mandatory tasks of the given stages. All of them must pass before the run proceeds. */
-export const gatesOf = (pin: RunPin, stages: readonly TaskStageName[]): Gate[] =>
+export const mandatoryTaskGates = (pin: RunPin, stages: readonly TaskStageName[]): TaskGate[] =>
   stages.flatMap((stage) =>
-    tasksOf(pin, stage)
+    tasksForStage(pin, stage)
       .filter(({ enforcementLevel }) => enforcementLevel === 'mandatory')
-      .map((task) => newTaskOf(pin, stage, task)),
+      .map((task) => toNewTask(pin, stage, task)),
   );
 
 /** Converts a task result to its API representation. */
-export function resultView(
+export function toTaskResultView(
   pin: RunPin,
   stage: TaskStageName,
   task: PinnedRunTask,

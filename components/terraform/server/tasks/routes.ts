@@ -15,31 +15,31 @@ import {
 } from '../../../../api/terraform/run-task.js';
 import { taskDigest } from '../../../../api/terraform/task-digest.js';
 import { TASK_STAGES } from '../../../../api/terraform/schema/common.js';
-import { mintToken } from '../../shared/server-tokens.js';
+import { mintServerToken } from '../../shared/server-tokens.js';
 import type { TaskRow } from '../../store/rows.js';
-import { allow } from '../auth/callers.js';
+import { requirePurpose } from '../auth/callers.js';
 import type { ServerContext } from '../context.js';
-import { readJson } from '../http/bodies.js';
-import { Refusal } from '../http/refusal.js';
-import { json, type Answer, type Route, type RouteRequest } from '../http/route.js';
-import { madePlan, pinnedRun } from '../runs/plans.js';
-import { allowReader, patternOf } from '../runs/routes.js';
-import { waitForNews, waitMsOf } from '../waiting.js';
+import { readJsonBody } from '../http/bodies.js';
+import { RequestRefused } from '../http/refusal.js';
+import { jsonResponse, type RouteResponse, type Route, type RouteRequest } from '../http/route.js';
+import { findStoredPlan, readPinnedRun } from '../runs/plans.js';
+import { requireRunReader, runRoutePattern } from '../runs/routes.js';
+import { longPoll, parseWaitMs } from '../waiting.js';
 import { overrideBody, sentBody } from './bodies.js';
-import { newTaskOf, resultView, tasksOf, tokenIdOf } from './pinned-tasks.js';
+import { toNewTask, toTaskResultView, tasksForStage, taskTokenSubject } from './pinned-tasks.js';
 
 const MAX_SMALL_BYTES = 64 * 1024;
 const CANCELLED = 'the run is no longer waiting for this task';
 
 /** A request about one stage of a run. */
-interface AskedStage extends RouteRequest {
+interface StageRequest extends RouteRequest {
   pin: RunPin;
   workspace: string;
   stage: TaskStageName;
 }
 
 /** A request about one task of a stage. */
-interface AskedTask extends AskedStage {
+interface TaskRequest extends StageRequest {
   task: PinnedRunTask;
 }
 
@@ -47,26 +47,34 @@ export function taskRoutes(context: ServerContext): Route[] {
   const { store, publicUrl } = context;
   const { tasks } = store;
 
-  const ofStage = (method: string, path: string, handle: (asked: AskedStage) => Promise<Answer>): Route => ({
+  const stageRoute = (
+    method: string,
+    path: string,
+    handle: (routed: StageRequest) => Promise<RouteResponse>,
+  ): Route => ({
     method,
     name: `tasks ${method} ${path}`.trim(),
-    pattern: patternOf(`tasks/(${TASK_STAGES.join('|')})${path === '' ? '' : `/${path}`}`),
+    pattern: runRoutePattern(`tasks/(${TASK_STAGES.join('|')})${path === '' ? '' : `/${path}`}`),
     async handle(request) {
       const [run = '', stage, ...parts] = request.parts;
       return handle({
         ...request,
         parts,
         stage: stage as TaskStageName,
-        ...(await pinnedRun(store, run)),
+        ...(await readPinnedRun(store, run)),
       });
     },
   });
-  const ofTask = (method: string, path: string, handle: (asked: AskedTask) => Promise<Answer>): Route => ({
-    ...ofStage(method, `([^/]+)/${path}`, (asked) => handle({ ...asked, task: taskOf(asked) })),
+  const taskRoute = (
+    method: string,
+    path: string,
+    handle: (routed: TaskRequest) => Promise<RouteResponse>,
+  ): Route => ({
+    ...stageRoute(method, `([^/]+)/${path}`, (routed) => handle({ ...routed, task: findTask(routed) })),
     name: `task ${method} ${path}`,
   });
-  const answer = ({ pin, stage, task }: AskedTask, row: TaskRow): Answer =>
-    json(resultView(pin, stage, task, row) satisfies TaskResultView);
+  const answer = ({ pin, stage, task }: TaskRequest, row: TaskRow): RouteResponse =>
+    jsonResponse(toTaskResultView(pin, stage, task, row) satisfies TaskResultView);
 
   return [
     {
@@ -74,81 +82,83 @@ export function taskRoutes(context: ServerContext): Route[] {
       name: 'tasks GET facts',
       pattern: new RegExp(`^${TASKS_PATH}$`),
       handle: ({ caller }) => {
-        allow(caller, 'bridge', 'worker');
-        return Promise.resolve(json({ ...(publicUrl !== undefined && { publicUrl }) } satisfies TaskFacts));
+        requirePurpose(caller, 'bridge', 'worker');
+        return Promise.resolve(
+          jsonResponse({ ...(publicUrl !== undefined && { publicUrl }) } satisfies TaskFacts),
+        );
       },
     },
-    ofStage('GET', '', async (asked) => {
-      const { caller, pin, query, signal } = asked;
-      allowReader(caller, pin);
+    stageRoute('GET', '', async (routed) => {
+      const { caller, pin, query, signal } = routed;
+      requireRunReader(caller, pin);
       const seen = query.get('seen');
-      const found = await waitForNews(
+      const found = await longPoll(
         store,
-        { id: pin.run, waitMs: waitMsOf(query), signal },
+        { id: pin.run, waitMs: parseWaitMs(query), signal },
         {
-          read: async () => resultsOf(asked, await tasks.ofRun(pin.run)),
-          isNews: ({ results }) => taskDigest(results) !== seen,
+          read: async () => buildResults(routed, await tasks.ofRun(pin.run)),
+          hasChanged: ({ results }) => taskDigest(results) !== seen,
         },
       );
-      return json(found);
+      return jsonResponse(found);
     }),
-    ofStage('POST', 'cancel', async (asked) => {
-      const { caller, pin, stage } = asked;
-      allow(caller, 'worker');
-      const all = tasksOf(pin, stage).map((task) => newTaskOf(pin, stage, task));
-      return json(resultsOf(asked, await tasks.cancel(pin.run, all, CANCELLED)));
+    stageRoute('POST', 'cancel', async (routed) => {
+      const { caller, pin, stage } = routed;
+      requirePurpose(caller, 'worker');
+      const all = tasksForStage(pin, stage).map((task) => toNewTask(pin, stage, task));
+      return jsonResponse(buildResults(routed, await tasks.cancel(pin.run, all, CANCELLED)));
     }),
-    ofTask('POST', 'call', async (asked) => {
-      allow(asked.caller, 'worker');
-      return json(await call(context, asked));
+    taskRoute('POST', 'call', async (routed) => {
+      requirePurpose(routed.caller, 'worker');
+      return jsonResponse(await prepareTaskCall(context, routed));
     }),
-    ofTask('POST', 'sent', async (asked) => {
-      const { caller, pin, stage, task, request } = asked;
-      allow(caller, 'worker');
-      const sent = await readJson(request, { schema: sentBody, maxBytes: MAX_SMALL_BYTES });
-      const key = newTaskOf(pin, stage, task);
+    taskRoute('POST', 'sent', async (routed) => {
+      const { caller, pin, stage, task, request } = routed;
+      requirePurpose(caller, 'worker');
+      const sent = await readJsonBody(request, { schema: sentBody, maxBytes: MAX_SMALL_BYTES });
+      const key = toNewTask(pin, stage, task);
       return answer(
-        asked,
+        routed,
         sent.kind === 'acknowledged' ? await tasks.acknowledge(key) : await tasks.notReached(key, sent),
       );
     }),
-    ofTask('GET', 'outcomes', async ({ caller, pin, workspace, stage, task }) => {
-      allowReader(caller, pin);
-      const content = (await tasks.task(newTaskOf(pin, stage, task)))?.outcomes;
+    taskRoute('GET', 'outcomes', async ({ caller, pin, workspace, stage, task }) => {
+      requireRunReader(caller, pin);
+      const content = (await tasks.task(toNewTask(pin, stage, task)))?.outcomes;
       if (content === undefined)
-        throw new Refusal('NotStored', `task ${pinnedName(pin, task)} has reported no outcomes`);
+        throw new RequestRefused('NotStored', `task ${pinnedName(pin, task)} has reported no outcomes`);
       const { digest, bytes } = content;
       const source = store.contents.read(workspace, content);
       return { kind: 'bytes', source, digest, bytes, type: 'application/json' };
     }),
-    ofTask('POST', 'override', async (asked) => {
-      const { caller, pin, stage, task, request } = asked;
-      allow(caller, 'bridge');
+    taskRoute('POST', 'override', async (routed) => {
+      const { caller, pin, stage, task, request } = routed;
+      requirePurpose(caller, 'bridge');
       if (task.enforcementLevel === 'mandatory' && !task.overridable)
-        throw new Refusal(
+        throw new RequestRefused(
           'Forbidden',
           `task ${pinnedName(pin, task)} is mandatory, and its RunTask does not allow overrides`,
         );
-      const override = await readJson(request, { schema: overrideBody, maxBytes: MAX_SMALL_BYTES });
-      return answer(asked, await tasks.override(newTaskOf(pin, stage, task), override));
+      const override = await readJsonBody(request, { schema: overrideBody, maxBytes: MAX_SMALL_BYTES });
+      return answer(routed, await tasks.override(toNewTask(pin, stage, task), override));
     }),
   ];
 }
 
 /** @throws RequestRefused `NotStored` if the run has no such task at this stage */
-function taskOf({ pin, stage, parts }: AskedStage): PinnedRunTask {
+function findTask({ pin, stage, parts }: StageRequest): PinnedRunTask {
   const [name = ''] = parts;
-  const task = tasksOf(pin, stage).find((each) => pinnedName(pin, each) === name);
+  const task = tasksForStage(pin, stage).find((each) => pinnedName(pin, each) === name);
   if (task === undefined)
-    throw new Refusal('NotStored', `run ${pin.run} has no task ${JSON.stringify(name)} at ${stage}`);
+    throw new RequestRefused('NotStored', `run ${pin.run} has no task ${JSON.stringify(name)} at ${stage}`);
   return task;
 }
 
-function resultsOf({ pin, stage }: AskedStage, rows: readonly TaskRow[]): TaskResults {
+function buildResults({ pin, stage }: StageRequest, rows: readonly TaskRow[]): TaskResults {
   const known = new Map(rows.map((row) => [row.id, row]));
   return {
-    results: tasksOf(pin, stage).map((task) =>
-      resultView(pin, stage, task, known.get(newTaskOf(pin, stage, task).id)),
+    results: tasksForStage(pin, stage).map((task) =>
+      toTaskResultView(pin, stage, task, known.get(toNewTask(pin, stage, task).id)),
     ),
   };
 }
@@ -156,15 +166,15 @@ function resultsOf({ pin, stage }: AskedStage, rows: readonly TaskRow[]): TaskRe
 /**
  * Creates a task's record and returns the data for calling it. A task is not called if it would be unable to call back.
  */
-async function call(context: ServerContext, { pin, stage, task }: AskedTask): Promise<TaskCall> {
-  const { store, ring, publicUrl } = context;
-  const [plan] = await Promise.all([madePlan(store, pin.run), refuseEarly(context, pin, stage)]);
+async function prepareTaskCall(context: ServerContext, { pin, stage, task }: TaskRequest): Promise<TaskCall> {
+  const { store, keyring, publicUrl } = context;
+  const [plan] = await Promise.all([findStoredPlan(store, pin.run), requirePermit(context, pin, stage)]);
   if (stage !== 'pre_plan' && plan === undefined)
-    throw new Refusal('NotStored', `run ${pin.run} has no plan for ${stage} to check`);
-  const key = newTaskOf(pin, stage, task);
-  const { row, mayLeave } = await store.tasks.call(key);
-  const answer = (after: TaskRow): TaskCall => ({ result: resultView(pin, stage, task, after) });
-  if (!mayLeave) return answer(row);
+    throw new RequestRefused('NotStored', `run ${pin.run} has no plan for ${stage} to check`);
+  const key = toNewTask(pin, stage, task);
+  const { row, maySend } = await store.tasks.call(key);
+  const answer = (after: TaskRow): TaskCall => ({ result: toTaskResultView(pin, stage, task, after) });
+  if (!maySend) return answer(row);
   if (publicUrl === undefined) {
     const message = 'NoPublicUrl: drover-server has no --public-url, so run tasks cannot call back';
     return answer(await store.tasks.notReached(key, { kind: 'error', message }));
@@ -172,7 +182,7 @@ async function call(context: ServerContext, { pin, stage, task }: AskedTask): Pr
   const url = (path: string): string => new URL(`/api/v2/task-results/${key.id}/${path}`, publicUrl).href;
   const request: TaskRequestFacts = {
     id: key.id,
-    token: await mintToken(ring, { purpose: 'task', id: tokenIdOf(key) }),
+    token: await mintServerToken(keyring, { purpose: 'task', id: taskTokenSubject(key) }),
     callbackUrl: url('callback'),
     configurationUrl: url('configuration'),
     ...(plan !== undefined && {
@@ -185,8 +195,8 @@ async function call(context: ServerContext, { pin, stage, task }: AskedTask): Pr
 }
 
 /** The apply stages require a permit, so that their tasks check the plan that was permitted. */
-async function refuseEarly({ store }: ServerContext, pin: RunPin, stage: TaskStageName): Promise<void> {
+async function requirePermit({ store }: ServerContext, pin: RunPin, stage: TaskStageName): Promise<void> {
   if (stage !== 'pre_apply' && stage !== 'post_apply') return;
   if ((await store.runs.once(pin.run, 'permit')) === undefined)
-    throw new Refusal('NoPermit', `run ${pin.run} has no permit, which ${stage} requires`);
+    throw new RequestRefused('NoPermit', `run ${pin.run} has no permit, which ${stage} requires`);
 }

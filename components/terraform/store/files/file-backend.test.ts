@@ -5,19 +5,19 @@ import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { describeStore } from '../testing/store.suite.js';
 import { openFileBackend } from './file-backend.js';
-import { holdFolder } from './hold.js';
+import { lockFolder } from './hold.js';
 import { createRecordFolder } from './records.js';
 
-const made: string[] = [];
-const folderHere = async (): Promise<string> => {
+const tempDirs: string[] = [];
+const createTempDir = async (): Promise<string> => {
   const folder = await mkdtemp(join(tmpdir(), 'drover-store-'));
-  made.push(folder);
+  tempDirs.push(folder);
   return folder;
 };
-afterAll(() => Promise.all(made.map((folder) => rm(folder, { recursive: true }))));
+afterAll(() => Promise.all(tempDirs.map((folder) => rm(folder, { recursive: true }))));
 
 describeStore('a file-backed store', async () => {
-  const folder = await folderHere();
+  const folder = await createTempDir();
   return {
     open: () => openFileBackend({ folder }),
     async damageBlobs() {
@@ -34,7 +34,7 @@ describeStore('a file-backed store', async () => {
 describe('a store directory', () => {
   let folder: string;
   beforeEach(async () => {
-    folder = await folderHere();
+    folder = await createTempDir();
   });
 
   it('is held by one process, and can be taken over only after that process closes it or dies [T9.1]', async () => {
@@ -54,9 +54,9 @@ describe('a store directory', () => {
     const path = join(folder, 'hold-1');
     await writeFile(path, await holderOf({ bootId: 'another machine' }));
     const beats = setInterval(() => void utimes(path, new Date(), new Date()).catch(() => undefined), 10);
-    await expect(holdFolder(folder, times)).rejects.toThrow(/in use by process/);
+    await expect(lockFolder(folder, times)).rejects.toThrow(/in use by process/);
     clearInterval(beats);
-    const hold = await holdFolder(folder, times);
+    const hold = await lockFolder(folder, times);
     // Another process takes it over in turn, and this one notices.
     await writeFile(join(folder, 'hold-3'), await holderOf({}));
     await expect(hold.lost).rejects.toThrow(/taken over by another process/);
@@ -64,8 +64,8 @@ describe('a store directory', () => {
   });
 
   async function holderOf(more: object): Promise<string> {
-    const own = await holdFolder(await folderHere());
-    const folderOfOwn = made.at(-1)!;
+    const own = await lockFolder(await createTempDir());
+    const folderOfOwn = tempDirs.at(-1)!;
     const text = await readFile(join(folderOfOwn, 'hold-1'), 'utf8');
     await own.release();
     return JSON.stringify({ ...(JSON.parse(text) as object), ...more });
@@ -75,7 +75,7 @@ describe('a store directory', () => {
 describe('records', () => {
   let folder: string;
   beforeEach(async () => {
-    folder = join(await folderHere(), randomUUID());
+    folder = join(await createTempDir(), randomUUID());
   });
   const bytes = (text: string): Buffer => Buffer.from(text);
 

@@ -8,11 +8,11 @@ import { open, readFile, readdir, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { PRIVATE_FILE, syncFolder, writeOnce } from '../../shared/durable-files.js';
-import { BlobMissing, StoreUnavailable, type Backend, type Records } from '../backend.js';
-import { holdFolder, type Hold, type HoldTimes } from './hold.js';
-import { createRecordFolder, makeFolder, unlessMissing } from './records.js';
+import { BlobMissing, StoreUnavailable, type StoreBackend, type BackendRecords } from '../backend.js';
+import { lockFolder, type FolderLock, type FolderLockTimes } from './hold.js';
+import { createRecordFolder, createDurableFolder, ignoreMissingFile } from './records.js';
 
-export interface FileBackend extends Backend {
+export interface FileBackend extends StoreBackend {
   /** Rejects when another process takes over the folder. */
   lost: Promise<never>;
 }
@@ -24,35 +24,38 @@ const READ_BYTES = 1024 ** 2;
  *
  * @throws FolderTaken if another process holds the folder's lock
  */
-export async function openFileBackend(options: { folder: string; times?: HoldTimes }): Promise<FileBackend> {
+export async function openFileBackend(options: {
+  folder: string;
+  times?: FolderLockTimes;
+}): Promise<FileBackend> {
   const { folder, times } = options;
-  await makeFolder(folder);
-  const hold = await holdFolder(folder, times);
+  await createDurableFolder(folder);
+  const lock = await lockFolder(folder, times);
   const runs = join(folder, 'runs');
   const drafts = join(folder, 'drafts');
   const workspaces = join(folder, 'workspaces');
-  for (const each of [runs, drafts, workspaces]) await makeFolder(each);
-  const lanes = createLanes(workspaces);
+  for (const each of [runs, drafts, workspaces]) await createDurableFolder(each);
+  const queues = createTransactionQueues(workspaces);
   const blobFolder = (workspace: string): string => join(workspaces, workspace, 'blobs');
   const blobPath = (workspace: string, name: string): string => join(blobFolder(workspace), fileName(name));
   const workspaceOf = (run: string): Promise<string | undefined> =>
-    guarded(hold, () => readFile(join(runs, run), 'utf8').catch(unlessMissing));
+    withDiskErrors(lock, () => readFile(join(runs, run), 'utf8').catch(ignoreMissingFile));
 
   return {
-    lost: hold.lost,
-    transact: (workspace, work, { soft = false } = {}) => lanes.transact(hold, workspace, work, soft),
+    lost: lock.lost,
+    transact: (workspace, work, { soft = false } = {}) => queues.transact(lock, workspace, work, soft),
     workspaceOf,
     async bindRun(run, workspace) {
-      await guarded(hold, () => writeOnce(join(runs, run), workspace));
+      await withDiskErrors(lock, () => writeOnce(join(runs, run), workspace));
       return (await workspaceOf(run)) ?? workspace;
     },
-    workspaces: () => guarded(hold, () => readdir(workspaces)),
+    workspaces: () => withDiskErrors(lock, () => readdir(workspaces)),
     putBlob: (workspace, source, name) =>
-      guarded(hold, async () => {
+      withDiskErrors(lock, async () => {
         const draft = join(drafts, randomUUID());
         try {
           await writeStream(draft, source);
-          await makeFolder(blobFolder(workspace));
+          await createDurableFolder(blobFolder(workspace));
           await rename(draft, blobPath(workspace, name()));
           await syncFolder(blobFolder(workspace));
         } finally {
@@ -60,63 +63,64 @@ export async function openFileBackend(options: { folder: string; times?: HoldTim
         }
       }),
     getBlob: (workspace, name) => readBlob(blobPath(workspace, name), name),
-    deleteBlob: (workspace, name) => guarded(hold, () => rm(blobPath(workspace, name), { force: true })),
+    deleteBlob: (workspace, name) =>
+      withDiskErrors(lock, () => rm(blobPath(workspace, name), { force: true })),
     blobs: (workspace) =>
-      guarded(hold, async () => {
-        const names = (await readdir(blobFolder(workspace)).catch(unlessMissing)) ?? [];
+      withDiskErrors(lock, async () => {
+        const names = (await readdir(blobFolder(workspace)).catch(ignoreMissingFile)) ?? [];
         const entries = await Promise.all(
           names.map(async (name) => {
-            const found = await stat(join(blobFolder(workspace), name)).catch(unlessMissing);
+            const found = await stat(join(blobFolder(workspace), name)).catch(ignoreMissingFile);
             return found === undefined ? [] : [{ name: blobName(name), at: found.mtimeMs }];
           }),
         );
         return entries.flat();
       }),
     sweepDrafts: (before) =>
-      guarded(hold, async () => {
+      withDiskErrors(lock, async () => {
         for (const name of await readdir(drafts)) {
-          const found = await stat(join(drafts, name)).catch(unlessMissing);
+          const found = await stat(join(drafts, name)).catch(ignoreMissingFile);
           if (found !== undefined && found.mtimeMs < before) await rm(join(drafts, name), { force: true });
         }
       }),
     async close() {
-      await lanes.idle();
-      await hold.release();
+      await queues.idle();
+      await lock.release();
     },
   };
 }
 
 /** Serializes the transactions of each workspace. */
-function createLanes(workspaces: string) {
+function createTransactionQueues(workspaces: string) {
   const folders = new Map<string, ReturnType<typeof createRecordFolder>>();
-  const lanes = new Map<string, Promise<unknown>>();
+  const queues = new Map<string, Promise<unknown>>();
   return {
     async transact<T>(
-      hold: Hold,
+      lock: FolderLock,
       workspace: string,
-      work: (records: Records) => Promise<T>,
+      work: (records: BackendRecords) => Promise<T>,
       soft: boolean,
     ): Promise<T> {
       const folder = folders.get(workspace) ?? createRecordFolder(join(workspaces, workspace));
       folders.set(workspace, folder);
-      const before = lanes.get(workspace) ?? Promise.resolve();
-      const mine = before.then(() => guarded(hold, () => folder.transact(work, soft)));
+      const before = queues.get(workspace) ?? Promise.resolve();
+      const mine = before.then(() => withDiskErrors(lock, () => folder.transact(work, soft)));
       const settled = mine.catch(() => undefined);
-      lanes.set(workspace, settled);
+      queues.set(workspace, settled);
       void settled.then(() => {
-        if (lanes.get(workspace) === settled) lanes.delete(workspace);
+        if (queues.get(workspace) === settled) queues.delete(workspace);
       });
       return mine;
     },
     async idle(): Promise<void> {
-      await Promise.all(lanes.values());
+      await Promise.all(queues.values());
     },
   };
 }
 
 /** Reports disk errors as an unavailable store, and rejects the work if another process has taken over the folder. */
-async function guarded<T>(hold: Hold, work: () => Promise<T>): Promise<T> {
-  if (hold.isLost()) throw new StoreUnavailable('another process has taken over the store directory');
+async function withDiskErrors<T>(lock: FolderLock, work: () => Promise<T>): Promise<T> {
+  if (lock.isLost()) throw new StoreUnavailable('another process has taken over the store directory');
   try {
     return await work();
   } catch (error) {

@@ -16,7 +16,7 @@ export class FolderTaken extends Error {
 }
 
 /** A folder lock that this process holds. */
-export interface Hold {
+export interface FolderLock {
   /** Rejects when another process takes over the folder. Nothing may be written after that. */
   lost: Promise<never>;
   isLost(): boolean;
@@ -24,14 +24,14 @@ export interface Hold {
 }
 
 /** Times in milliseconds. */
-export interface HoldTimes {
+export interface FolderLockTimes {
   /** The heartbeat interval. */
   beat: number;
   /** A holder whose process is not visible counts as dead after this long without a heartbeat. */
   silence: number;
 }
 
-const HOLD_TIMES: HoldTimes = { beat: 1000, silence: 15_000 };
+const LOCK_TIMES: FolderLockTimes = { beat: 1000, silence: 15_000 };
 
 interface Holder {
   host: string;
@@ -43,14 +43,14 @@ interface Holder {
 }
 
 const NAME = /^hold-(\d+)$/;
-const nameOf = (n: number): string => `hold-${n}`;
+const lockFileName = (n: number): string => `hold-${n}`;
 
 /**
  * Locks an existing folder.
  *
  * @throws FolderTaken, which names the holder
  */
-export async function holdFolder(folder: string, times: HoldTimes = HOLD_TIMES): Promise<Hold> {
+export async function lockFolder(folder: string, times: FolderLockTimes = LOCK_TIMES): Promise<FolderLock> {
   const own: Holder = {
     host: hostname(),
     bootId: await bootId(),
@@ -59,26 +59,26 @@ export async function holdFolder(folder: string, times: HoldTimes = HOLD_TIMES):
     startTime: (await processStart(process.pid)) ?? '',
   };
   for (;;) {
-    const last = await highest(folder);
+    const last = await highestLockNumber(folder);
     if (last > 0) {
-      const holder = await readHolder(join(folder, nameOf(last)));
-      if (holder !== undefined && (await isAlive(join(folder, nameOf(last)), holder, { own, times })))
+      const holder = await readHolder(join(folder, lockFileName(last)));
+      if (holder !== undefined && (await isAlive(join(folder, lockFileName(last)), holder, { own, times })))
         throw new FolderTaken(
           `${folder} is in use by process ${holder.pid} on ${holder.host}; only one server at a time can use a store directory`,
         );
     }
     const mine = last + 1;
-    if (!(await writeOnce(join(folder, nameOf(mine)), JSON.stringify(own)))) continue;
+    if (!(await writeOnce(join(folder, lockFileName(mine)), JSON.stringify(own)))) continue;
     // Another process may have created a higher number in the meantime, in which case this lock is void.
-    if ((await highest(folder)) !== mine) continue;
+    if ((await highestLockNumber(folder)) !== mine) continue;
     for (let old = last; old > 0 && old > last - 3; old -= 1)
-      await rm(join(folder, nameOf(old)), { force: true });
-    return keepHold(folder, mine, times);
+      await rm(join(folder, lockFileName(old)), { force: true });
+    return maintainLock(folder, mine, times);
   }
 }
 
-function keepHold(folder: string, mine: number, { beat }: HoldTimes): Hold {
-  const path = join(folder, nameOf(mine));
+function maintainLock(folder: string, mine: number, { beat }: FolderLockTimes): FolderLock {
+  const path = join(folder, lockFileName(mine));
   let isLost = false;
   let reject: (error: Error) => void = () => undefined;
   const lost = new Promise<never>((_, fail) => {
@@ -87,7 +87,7 @@ function keepHold(folder: string, mine: number, { beat }: HoldTimes): Hold {
   lost.catch(() => undefined);
   const timer = setInterval(() => {
     const now = new Date();
-    Promise.all([utimes(path, now, now), highest(folder)])
+    Promise.all([utimes(path, now, now), highestLockNumber(folder)])
       .then(([, last]) => last === mine)
       // A temporary disk error does not mean that another process has the lock.
       .catch((error: NodeJS.ErrnoException) => error.code !== 'ENOENT')
@@ -113,7 +113,7 @@ function keepHold(folder: string, mine: number, { beat }: HoldTimes): Hold {
   };
 }
 
-async function highest(folder: string): Promise<number> {
+async function highestLockNumber(folder: string): Promise<number> {
   const numbers = (await readdir(folder)).map((name) => Number(NAME.exec(name)?.[1] ?? 0));
   return Math.max(0, ...numbers);
 }
@@ -131,23 +131,23 @@ async function readHolder(path: string): Promise<Holder | undefined> {
 async function isAlive(
   path: string,
   holder: Holder,
-  { own, times }: { own: Holder; times: HoldTimes },
+  { own, times }: { own: Holder; times: FolderLockTimes },
 ): Promise<boolean> {
-  const isSeen = holder.bootId === own.bootId && holder.pids === own.pids;
-  if (isSeen) return (await processStart(holder.pid)) === holder.startTime;
+  const isVisible = holder.bootId === own.bootId && holder.pids === own.pids;
+  if (isVisible) return (await processStart(holder.pid)) === holder.startTime;
   // Use only this machine's clock, because the holder's may be wrong.
   const began = Date.now();
-  const first = await beatOf(path);
+  const first = await readHeartbeat(path);
   while (Date.now() - began < times.silence) {
     await sleep(times.beat / 2);
-    const now = await beatOf(path);
+    const now = await readHeartbeat(path);
     if (now === undefined) return false;
     if (now !== first) return true;
   }
   return false;
 }
 
-const beatOf = (path: string): Promise<number | undefined> =>
+const readHeartbeat = (path: string): Promise<number | undefined> =>
   stat(path).then(
     ({ mtimeMs }) => mtimeMs,
     () => undefined,

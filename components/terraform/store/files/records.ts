@@ -6,7 +6,7 @@
 import { mkdir, open, readFile, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { PRIVATE_FILE, syncFolder, writeDurably } from '../../shared/durable-files.js';
-import type { Records } from '../backend.js';
+import type { BackendRecords } from '../backend.js';
 
 /** `null` marks a deletion. */
 type Writes = Map<string, Buffer | null>;
@@ -16,14 +16,14 @@ const DRAFT = /\.draft$/;
 
 /** Runs transactions on the records in a folder. The caller must serialize them. */
 export function createRecordFolder(folder: string): {
-  transact<T>(work: (records: Records) => Promise<T>, soft: boolean): Promise<T>;
+  transact<T>(work: (records: BackendRecords) => Promise<T>, soft: boolean): Promise<T>;
 } {
   const journal = join(folder, JOURNAL);
   const records = join(folder, 'records');
   const pathOf = (key: string): string => join(records, `${key}.rec`);
   let mayHaveJournal = true;
 
-  async function carryOut(writes: Writes, soft: boolean): Promise<void> {
+  async function applyWrites(writes: Writes, soft: boolean): Promise<void> {
     const touched = new Set<string>();
     for (const [key, value] of writes) {
       const path = pathOf(key);
@@ -31,18 +31,18 @@ export function createRecordFolder(folder: string): {
       if (value === null) await rm(path, { force: true });
       else await write(path, value, soft);
     }
-    for (const each of touched) await syncFolder(each).catch(unlessMissing);
+    for (const each of touched) await syncFolder(each).catch(ignoreMissingFile);
   }
 
   async function commit(writes: Writes, soft: boolean): Promise<void> {
     if (writes.size === 0) return;
     // Soft writes are applied in the order they were made, and their readers tolerate a partial result.
-    if (writes.size === 1 || soft) return carryOut(writes, soft);
-    await makeFolder(folder);
+    if (writes.size === 1 || soft) return applyWrites(writes, soft);
+    await createDurableFolder(folder);
     const text = JSON.stringify([...writes].map(([key, value]) => [key, value?.toString('base64') ?? null]));
     mayHaveJournal = true;
     await writeDurably(journal, text);
-    await carryOut(writes, false);
+    await applyWrites(writes, false);
     await removeJournal();
   }
 
@@ -55,10 +55,10 @@ export function createRecordFolder(folder: string): {
 
   async function recover(): Promise<void> {
     if (!mayHaveJournal) return;
-    const text = await readFile(journal, 'utf8').catch(unlessMissing);
+    const text = await readFile(journal, 'utf8').catch(ignoreMissingFile);
     mayHaveJournal = text !== undefined;
     if (text === undefined) return;
-    await carryOut(parseJournal(text), false);
+    await applyWrites(parseJournal(text), false);
     await removeJournal();
   }
 
@@ -66,13 +66,13 @@ export function createRecordFolder(folder: string): {
     async transact(work, soft) {
       await recover();
       const writes: Writes = new Map();
-      const get: Records['get'] = async (key) => {
+      const get: BackendRecords['get'] = async (key) => {
         const written = writes.get(key);
         if (written !== undefined) return written ?? undefined;
-        return readFile(pathOf(key)).catch(unlessMissing);
+        return readFile(pathOf(key)).catch(ignoreMissingFile);
       };
-      const keys: Records['keys'] = async (under) =>
-        keysOf(await namesIn(join(records, under)), under, writes);
+      const keys: BackendRecords['keys'] = async (under) =>
+        mergeKeys(await listFiles(join(records, under)), under, writes);
       const result = await work({
         get,
         keys,
@@ -97,7 +97,7 @@ function parseJournal(text: string): Writes {
 }
 
 async function write(path: string, value: Buffer, soft: boolean): Promise<void> {
-  await makeFolder(dirname(path), soft);
+  await createDurableFolder(dirname(path), soft);
   const draft = `${path}.draft`;
   const file = await open(draft, 'w', PRIVATE_FILE);
   try {
@@ -111,20 +111,20 @@ async function write(path: string, value: Buffer, soft: boolean): Promise<void> 
 }
 
 /** Creates a folder and makes its directory entry durable. */
-export async function makeFolder(path: string, soft = false): Promise<void> {
+export async function createDurableFolder(path: string, soft = false): Promise<void> {
   const made = await mkdir(path, { recursive: true, mode: 0o700 });
   if (made === undefined || soft) return;
   for (let at = path; at.length >= made.length; at = dirname(at)) await syncFolder(dirname(at));
 }
 
-async function namesIn(folder: string): Promise<string[]> {
-  const entries = await readdir(folder, { withFileTypes: true, recursive: true }).catch(unlessMissing);
+async function listFiles(folder: string): Promise<string[]> {
+  const entries = await readdir(folder, { withFileTypes: true, recursive: true }).catch(ignoreMissingFile);
   return (entries ?? [])
     .filter((entry) => entry.isFile() && !DRAFT.test(entry.name))
     .map(({ parentPath, name }) => join(parentPath, name).slice(folder.length + 1));
 }
 
-function keysOf(names: string[], under: string, writes: Writes): string[] {
+function mergeKeys(names: string[], under: string, writes: Writes): string[] {
   const keys = new Set(names.map((name) => `${under}/${name.slice(0, -'.rec'.length)}`));
   for (const [key, value] of writes) {
     if (!key.startsWith(`${under}/`)) continue;
@@ -135,7 +135,7 @@ function keysOf(names: string[], under: string, writes: Writes): string[] {
 }
 
 /** Turns a "not found" error into undefined, and rethrows any other. */
-export function unlessMissing(error: unknown): undefined {
+export function ignoreMissingFile(error: unknown): undefined {
   if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
   throw error;
 }

@@ -5,11 +5,11 @@
 import { randomUUID } from 'node:crypto';
 import pg from 'pg';
 import { errorMessage } from '../../../../api/core/errors.js';
-import { BlobMissing, StoreUnavailable, type Backend, type Records } from '../backend.js';
+import { BlobMissing, StoreUnavailable, type StoreBackend, type BackendRecords } from '../backend.js';
 import { MIGRATIONS, MIGRATION_LOCK } from './schema.js';
 
 /** The pool, or the connection of a transaction. */
-type Asker = Pick<pg.ClientBase, 'query'>;
+type Queryable = Pick<pg.ClientBase, 'query'>;
 
 const OLDEST_SERVER = 150_000;
 const CONNECT_MS = 5000;
@@ -28,9 +28,9 @@ const QUERY_MS = 30_000;
 export async function openPostgresBackend(options: {
   url: string;
   connections?: number;
-  onTrouble: (error: Error) => void;
-}): Promise<Backend> {
-  const { url, connections = 10, onTrouble } = options;
+  onIdleError: (error: Error) => void;
+}): Promise<StoreBackend> {
+  const { url, connections = 10, onIdleError } = options;
   const pool = new pg.Pool({
     connectionString: url,
     max: connections,
@@ -39,42 +39,44 @@ export async function openPostgresBackend(options: {
     statement_timeout: QUERY_MS,
     application_name: 'drover-server',
   });
-  pool.on('error', onTrouble);
+  pool.on('error', onIdleError);
   try {
-    await guarded(() => migrate(pool));
+    await withDatabaseErrors(() => migrate(pool));
   } catch (error) {
     await pool.end();
     throw error;
   }
 
   const workspaceOf = async (run: string): Promise<string | undefined> =>
-    (await ask<{ workspace: string }>(pool, 'SELECT workspace FROM runs WHERE run = $1', [run]))[0]
+    (await queryRows<{ workspace: string }>(pool, 'SELECT workspace FROM runs WHERE run = $1', [run]))[0]
       ?.workspace;
 
   return {
     transact: (workspace, work, { soft = false } = {}) =>
-      guarded(() =>
+      withDatabaseErrors(() =>
         inTransaction(pool, async (client) => {
           if (soft) await client.query('SET LOCAL synchronous_commit = off');
           await client.query('INSERT INTO workspaces VALUES ($1) ON CONFLICT DO NOTHING', [workspace]);
           await client.query('SELECT uid FROM workspaces WHERE uid = $1 FOR UPDATE', [workspace]);
-          return work(recordsOf(client, workspace));
+          return work(createRecords(client, workspace));
         }),
       ),
     workspaceOf,
     async bindRun(run, workspace) {
-      await ask(pool, 'INSERT INTO runs VALUES ($1, $2) ON CONFLICT DO NOTHING', [run, workspace]);
+      await queryRows(pool, 'INSERT INTO runs VALUES ($1, $2) ON CONFLICT DO NOTHING', [run, workspace]);
       return (await workspaceOf(run)) ?? workspace;
     },
     workspaces: async () =>
-      (await ask<{ uid: string }>(pool, 'SELECT uid FROM workspaces ORDER BY uid')).map(({ uid }) => uid),
+      (await queryRows<{ uid: string }>(pool, 'SELECT uid FROM workspaces ORDER BY uid')).map(
+        ({ uid }) => uid,
+      ),
     putBlob: (workspace, source, name) => putBlob(pool, { workspace, source, name }),
     getBlob: (workspace, name) => readBlob(pool, workspace, name),
     async deleteBlob(workspace, name) {
-      await ask(pool, 'DELETE FROM blobs WHERE workspace = $1 AND name = $2', [workspace, name]);
+      await queryRows(pool, 'DELETE FROM blobs WHERE workspace = $1 AND name = $2', [workspace, name]);
     },
     async blobs(workspace) {
-      const rows = await ask<{ name: string; begun_at: Date }>(
+      const rows = await queryRows<{ name: string; begun_at: Date }>(
         pool,
         'SELECT name, begun_at FROM blobs WHERE workspace = $1 AND name IS NOT NULL',
         [workspace],
@@ -82,14 +84,14 @@ export async function openPostgresBackend(options: {
       return rows.map(({ name, begun_at: at }) => ({ name, at: at.getTime() }));
     },
     async sweepDrafts(before) {
-      await ask(pool, 'DELETE FROM blobs WHERE name IS NULL AND begun_at < $1', [new Date(before)]);
+      await queryRows(pool, 'DELETE FROM blobs WHERE name IS NULL AND begun_at < $1', [new Date(before)]);
     },
     close: () => pool.end(),
   };
 }
 
 async function migrate(pool: pg.Pool): Promise<void> {
-  const [server] = await ask<{ server_version_num: string }>(pool, 'SHOW server_version_num');
+  const [server] = await queryRows<{ server_version_num: string }>(pool, 'SHOW server_version_num');
   const version = server?.server_version_num ?? '';
   if (Number(version) < OLDEST_SERVER)
     throw new Error(`PostgreSQL 15 or newer is required, but the server version is ${version}`);
@@ -98,7 +100,7 @@ async function migrate(pool: pg.Pool): Promise<void> {
     await client.query(
       'CREATE TABLE IF NOT EXISTS migrations (n integer PRIMARY KEY, at timestamptz NOT NULL)',
     );
-    const [before] = await ask<{ done: number }>(
+    const [before] = await queryRows<{ done: number }>(
       client,
       'SELECT coalesce(max(n), 0)::integer AS done FROM migrations',
     );
@@ -140,10 +142,10 @@ async function inTransaction<T>(pool: pg.Pool, work: (client: pg.PoolClient) => 
   }
 }
 
-function recordsOf(client: Asker, workspace: string): Records {
+function createRecords(client: Queryable, workspace: string): BackendRecords {
   return {
     async get(key) {
-      const rows = await ask<{ value: Buffer }>(
+      const rows = await queryRows<{ value: Buffer }>(
         client,
         'SELECT value FROM records WHERE workspace = $1 AND key = $2',
         [workspace, key],
@@ -160,10 +162,10 @@ function recordsOf(client: Asker, workspace: string): Records {
       await client.query('DELETE FROM records WHERE workspace = $1 AND key = $2', [workspace, key]);
     },
     keys: async (folder) =>
-      (await ask<{ key: string }>(client, `SELECT key ${UNDER}`, under(workspace, folder))).map(
+      (await queryRows<{ key: string }>(client, `SELECT key ${UNDER}`, under(workspace, folder))).map(
         ({ key }) => key,
       ),
-    entries: (folder) => ask(client, `SELECT key, value ${UNDER}`, under(workspace, folder)),
+    entries: (folder) => queryRows(client, `SELECT key, value ${UNDER}`, under(workspace, folder)),
   };
 }
 
@@ -178,29 +180,29 @@ async function putBlob(
 ): Promise<void> {
   const { workspace, source, name } = options;
   const id = randomUUID();
-  await ask(pool, 'INSERT INTO blobs (id, workspace) VALUES ($1, $2)', [id, workspace]);
+  await queryRows(pool, 'INSERT INTO blobs (id, workspace) VALUES ($1, $2)', [id, workspace]);
   try {
     let n = 0;
     for await (const chunk of source) {
-      await ask(pool, 'INSERT INTO chunks VALUES ($1, $2, $3)', [id, n, Buffer.from(chunk)]);
+      await queryRows(pool, 'INSERT INTO chunks VALUES ($1, $2, $3)', [id, n, Buffer.from(chunk)]);
       n += 1;
     }
-    await ask(pool, 'UPDATE blobs SET name = $2 WHERE id = $1', [id, name()]);
+    await queryRows(pool, 'UPDATE blobs SET name = $2 WHERE id = $1', [id, name()]);
   } catch (error) {
-    await ask(pool, 'DELETE FROM blobs WHERE id = $1', [id]).catch(() => undefined);
+    await queryRows(pool, 'DELETE FROM blobs WHERE id = $1', [id]).catch(() => undefined);
     throw error;
   }
 }
 
 async function* readBlob(pool: pg.Pool, workspace: string, name: string): AsyncIterable<Uint8Array> {
-  const [blob] = await ask<{ id: string; count: number }>(
+  const [blob] = await queryRows<{ id: string; count: number }>(
     pool,
     'SELECT id, (SELECT count(*) FROM chunks WHERE blob = id)::integer AS count FROM blobs WHERE workspace = $1 AND name = $2',
     [workspace, name],
   );
   if (blob === undefined) throw new BlobMissing(`the content ${name} does not exist`);
   for (let n = 0; n < blob.count; n += 1) {
-    const [chunk] = await ask<{ bytes: Buffer }>(
+    const [chunk] = await queryRows<{ bytes: Buffer }>(
       pool,
       'SELECT bytes FROM chunks WHERE blob = $1 AND n = $2',
       [blob.id, n],
@@ -210,15 +212,18 @@ async function* readBlob(pool: pg.Pool, workspace: string, name: string): AsyncI
   }
 }
 
-const ask = <Row extends pg.QueryResultRow>(asker: Asker, text: string, values?: unknown[]): Promise<Row[]> =>
-  guarded(async () => (await asker.query<Row>(text, values)).rows);
+const queryRows = <Row extends pg.QueryResultRow>(
+  queryable: Queryable,
+  text: string,
+  values?: unknown[],
+): Promise<Row[]> => withDatabaseErrors(async () => (await queryable.query<Row>(text, values)).rows);
 
 /** Reports connection and database errors as an unavailable store. */
-async function guarded<T>(work: () => Promise<T>): Promise<T> {
+async function withDatabaseErrors<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    throw isTrouble(error)
+    throw isDatabaseFailure(error)
       ? new StoreUnavailable(`cannot access the store database: ${errorMessage(error)}`, { cause: error })
       : error;
   }
@@ -227,7 +232,7 @@ async function guarded<T>(work: () => Promise<T>): Promise<T> {
 const CONNECTION = /^(ECONN|EPIPE|ETIMEDOUT|EHOST|ENET|ENOTFOUND|EAI_AGAIN)/;
 const LOST = /terminated|timeout|not queryable|Client has encountered a connection error/i;
 
-function isTrouble(error: unknown): boolean {
+function isDatabaseFailure(error: unknown): boolean {
   if (error instanceof StoreUnavailable) return false;
   if (error instanceof pg.DatabaseError) return true;
   const { code = '', message } = error as NodeJS.ErrnoException;

@@ -1,17 +1,17 @@
 /** The test environment and helpers shared by the store suites. */
 import { randomBytes, randomUUID } from 'node:crypto';
-import { openKeyRing, type KeyRing } from '../../../../runtime/encryption/key-ring.js';
-import type { Backend } from '../backend.js';
-import type { Begin } from '../operations.js';
+import { openKeyring, type Keyring } from '../../../../runtime/encryption/key-ring.js';
+import type { StoreBackend } from '../backend.js';
+import type { BeginArguments } from '../operations.js';
 import type { StoreRefused } from '../refused.js';
 import { openStateStore, type StateStore } from '../state-store.js';
 import type { SlotEnd } from '../slots.js';
 import type { NewState } from '../versions.js';
 
 /** Where a store under test keeps its data. */
-export interface Place {
+export interface StoreLocation {
   /** Opens the backend again, as a new process would after this one has exited. */
-  open(): Promise<Backend>;
+  open(): Promise<StoreBackend>;
   /** Corrupts every blob, as a disk fault or an attacker would. */
   damageBlobs(): Promise<void>;
 }
@@ -21,8 +21,8 @@ const STREAMS = ['out', 'err'];
 export const FREE = (): SlotEnd => ({ kind: 'free' });
 export const RECOVERY = (): SlotEnd => ({ kind: 'recovery', reason: 'RunnerLost' });
 
-export const ringOf = (keys: Record<string, Buffer>, active: string): Promise<KeyRing> =>
-  openKeyRing({
+export const createStoreKeyring = (keys: Record<string, Buffer>, active: string): Promise<Keyring> =>
+  openKeyring({
     source: () =>
       Promise.resolve({
         active,
@@ -62,18 +62,18 @@ export const runner = (pid = 1): { hostId: string; bootId: string; pid: number; 
 export const PLAN_DIGEST = 'd'.repeat(64);
 
 /** A store with one workspace and a clock that tests can advance. */
-export class StoreRig {
+export class StoreTestEnv {
   readonly keys = { k1: randomBytes(32) };
-  place!: Place;
-  ring!: KeyRing;
+  place!: StoreLocation;
+  keyring!: Keyring;
   store!: StateStore;
   workspace = '';
   now = new Date();
 
   /** Starts over with an empty store. */
-  async reset(place: Place): Promise<void> {
+  async reset(place: StoreLocation): Promise<void> {
     this.place = place;
-    this.ring = await ringOf(this.keys, 'k1');
+    this.keyring = await createStoreKeyring(this.keys, 'k1');
     this.now = new Date();
     this.store = await this.open();
     this.workspace = randomUUID();
@@ -82,7 +82,7 @@ export class StoreRig {
   async open(): Promise<StateStore> {
     return openStateStore({
       backend: await this.place.open(),
-      ring: this.ring,
+      keyring: this.keyring,
       streams: STREAMS,
       maxLogBytes: 1024 ** 2,
       now: () => this.now,
@@ -94,7 +94,7 @@ export class StoreRig {
     this.store = await this.open();
   }
 
-  later(ms: number): void {
+  advanceClock(ms: number): void {
     this.now = new Date(this.now.getTime() + ms);
   }
 
@@ -117,7 +117,7 @@ export class StoreRig {
     return { run, apply, turn: granted.turn };
   }
 
-  async beginOf(nonce = 'n'): Promise<Begin> {
+  async beginOf(nonce = 'n'): Promise<BeginArguments> {
     const newest = await this.store.versions.newest(this.workspace);
     const { lineage = '', serial = 0 } = newest?.facts ?? {};
     return { nonce, runner: runner(), lineage, serial, planDigest: PLAN_DIGEST };

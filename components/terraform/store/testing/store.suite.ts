@@ -7,20 +7,20 @@ import { describeRuns } from './runs.suite.js';
 import { describeSlots } from './slots.suite.js';
 import { describeTasks } from './tasks.suite.js';
 import { describeVersions } from './versions.suite.js';
-import { StoreRig, type Place } from './store-rig.js';
+import { StoreTestEnv, type StoreLocation } from './store-rig.js';
 
 /** Registers the suite. Each test gets a new store location. */
-export function describeStore(title: string, makePlace: () => Promise<Place>): void {
+export function describeStore(title: string, createLocation: () => Promise<StoreLocation>): void {
   describe(title, () => {
-    const rig = new StoreRig();
-    beforeEach(async () => rig.reset(await makePlace()));
-    afterEach(() => rig.store.close());
-    describeContents(rig);
-    describeRuns(rig);
-    describeOperations(rig);
-    describeTasks(rig);
-    describeVersions(rig);
-    describeSlots(rig);
-    describeNamesakes(rig);
+    const env = new StoreTestEnv();
+    beforeEach(async () => env.reset(await createLocation()));
+    afterEach(() => env.store.close());
+    describeContents(env);
+    describeRuns(env);
+    describeOperations(env);
+    describeTasks(env);
+    describeVersions(env);
+    describeSlots(env);
+    describeNamesakes(env);
   });
 }
