@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import { errorMessage } from '../api/core/errors.js';
-import { findSimilarNames } from '../api/core/near.js';
+import { findSimilarNames } from '../api/core/similar-names.js';
 import type { Scenario } from './lib/bench.js';
 import type { Fleet } from './model/model.js';
 import { PEERS } from './peers/index.js';

@@ -1,6 +1,6 @@
 /** The bridge's settings. */
 import { formatDuration, parseDuration } from '../api/core/duration.js';
-import { editDistance } from '../api/core/near.js';
+import { editDistance } from '../api/core/similar-names.js';
 import { FOREIGN_SYSTEMS } from '../api/kinds.js';
 import { GLOBAL_HUB_NAMESPACE } from '../api/migration/names.js';
 import { isAccountName } from '../api/core/service-account.js';

@@ -1,9 +1,9 @@
-import type { Controller } from './core/row.js';
+import type { Controller } from './core/controller.js';
 import type { Services } from './core/services.js';
-import { createPlacementControllers } from './placement/rows.js';
-import { createMigrationControllers } from './migration/rows.js';
-import { createPlanControllers } from './plan/rows.js';
-import { createTerraformSystem } from './terraform/rows.js';
+import { createPlacementControllers } from './placement/controllers.js';
+import { createMigrationControllers } from './migration/controllers.js';
+import { createPlanControllers } from './plan/controllers.js';
+import { createTerraformSystem } from './terraform/controllers.js';
 
 /** Creates the controllers of all systems. */
 export function createControllers(services: Services): Controller[] {

@@ -22,8 +22,8 @@ import {
   readTenantRoles,
   topologyOf,
 } from '../scripts/task-flow/oceanbase.js';
-import { OperatorTestNamespace } from '../scripts/task-flow/space.js';
-import { startOperatorTestEnvironment } from '../scripts/task-flow/stand.js';
+import { OperatorTestNamespace } from '../scripts/task-flow/test-namespace.js';
+import { startOperatorTestEnvironment } from '../scripts/task-flow/test-environment.js';
 import { buildCheck, type DemoTools } from './tools.js';
 
 const Execution = resourceType<{ status?: { phase?: string; message?: string } }>(

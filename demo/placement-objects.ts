@@ -8,7 +8,7 @@ import {
   openSimCluster,
   type SimClusterHandle,
   type SimClusterName,
-} from '../local/placement/site-handle.js';
+} from '../local/placement/cluster-handle.js';
 import type { Check } from './checks.js';
 import { buildCheck, pollUntil, type DemoTools } from './tools.js';
 

@@ -3,7 +3,7 @@
  * removal of protection. Each step is verified.
  */
 import { findRamenCondition } from '../api/placement/control.js';
-import { findLostLines } from '../local/placement/site-handle.js';
+import { findLostLines } from '../local/placement/cluster-handle.js';
 import { NAMESPACE, openRetail, type Retail } from './placement-objects.js';
 import { applyExample, buildCheck, pollUntil, type DemoTools } from './tools.js';
 

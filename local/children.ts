@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { respondsOk } from './answers-ok.js';
+import { respondsOk } from './responds-ok.js';
 import { iacEnvironment } from './drover-server.js';
-import { listBlockedEndpoints } from './off-limits.js';
+import { listBlockedEndpoints } from './blocked-endpoints.js';
 import type { ChildCommand } from './options.js';
 import type { DataPaths } from './paths.js';
 import type { ProcessSpec } from './processes.js';

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { Agent } from 'undici';
 import type { KubeClient } from '../kube/client.js';
-import { respondsOk } from './answers-ok.js';
+import { respondsOk } from './responds-ok.js';
 import { SERVICE_RANGE, type ControlPlaneCredentials } from './control-plane-credentials.js';
 import type {
   ControlPlaneOptions,

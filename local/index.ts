@@ -8,7 +8,7 @@ export { status } from './status.js';
 export { doctor } from './doctor.js';
 export { describeEngine, withCachedEngines } from './engines.js';
 export { buildOpenTofu } from './binaries.js';
-export { readBlockedEndpoints } from './off-limits.js';
+export { readBlockedEndpoints } from './blocked-endpoints.js';
 export { supervise } from './supervise.js';
 export { lookupPrograms } from './binaries-lookup.js';
 export { UpInterrupted } from './options.js';

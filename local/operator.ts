@@ -7,7 +7,7 @@ import type { KubeClient } from '../kube/client.js';
 import { loadKubeConfig } from '../kube/config.js';
 import { createKubeClient } from '../kube/kubeconfig-client.js';
 import { packageRoot } from '../runtime/package-root.js';
-import { respondsOk } from './answers-ok.js';
+import { respondsOk } from './responds-ok.js';
 import { applyCrds, applyMissingCrds, readObjects } from './apply.js';
 import type { ChildContext } from './children.js';
 import type { ChildCommand, LocalOperator } from './options.js';

@@ -1,7 +1,7 @@
 import type { Endpoints } from './endpoints.js';
 import type { TypedObject } from '../kube/object.js';
 import type { SimClusterAddress } from './placement/records.js';
-import type { PlacementSimOptions } from './placement/stand.js';
+import type { PlacementSimOptions } from './placement/environment.js';
 import type { Progress } from './progress.js';
 import type { HubsOptions } from './state.js';
 

@@ -11,18 +11,18 @@ import { buildEndpoints } from './endpoints.js';
 import { withCachedEngines } from './engines.js';
 import { withLock } from '../runtime/file-lock.js';
 import { hubPaths } from './hubs/records.js';
-import { chooseHubs, startLocalHubs } from './hubs/stand.js';
+import { chooseHubs, startLocalHubs } from './hubs/environment.js';
 import { UpInterrupted, type ChildCommand, type UpOptions, type UpResult } from './options.js';
 import { startOperator } from './operator.js';
 import { stopProcess } from './processes.js';
 import { dataPaths, type DataPaths } from './paths.js';
 import { hasSimClusters, listSimClusterAddresses, stopSimClusters } from './placement/records.js';
-import { startSimClusters } from './placement/stand.js';
+import { startSimClusters } from './placement/environment.js';
 import { choosePorts } from './ports.js';
 import { prepareUserCluster } from './prepare-user-cluster.js';
 import { awaitAllOrThrow, type Progress } from './progress.js';
 import { ProcessRunner } from './runner.js';
-import { ensureSealKeyring } from './seal-ring.js';
+import { ensureSealKeyring } from './seal-keyring.js';
 import { startControlPlane } from './start-control-plane.js';
 import {
   isRecordedProcessAlive,

@@ -5,7 +5,7 @@ import { createHistogram, ExemplarRegistry } from './histogram.js';
 import type { Exemplar } from './histogram.js';
 import { joinOpenMetrics } from './open-metrics.js';
 import { packageVersion } from './package-version.js';
-import type { ReloadingKeyring } from './ring.js';
+import type { ReloadingKeyring } from './keyring.js';
 import type { SdkMetrics } from './sdk-metrics.js';
 
 /**

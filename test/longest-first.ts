@@ -14,7 +14,7 @@ const LONGEST = [
   'test/faults/task-flow/sample.test.ts',
   'test/faults/terraform/sample.test.ts',
   'test/extensibility/extensibility.test.ts',
-  'test/placement/life.test.ts',
+  'test/placement/lifecycle.test.ts',
   'test/migration/native.test.ts',
   'test/clusternet/traps.test.ts',
   'test/e2e/crash.test.ts',

@@ -1,6 +1,6 @@
 /** The worker's settings. */
-import { parseEndpoint } from '../activities/core/places.js';
-import { editDistance } from '../api/core/near.js';
+import { parseEndpoint } from '../activities/core/endpoints.js';
+import { editDistance } from '../api/core/similar-names.js';
 import { SITE_NAME } from '../api/plan/schema/actions/site.js';
 import { group, optional, setting } from '../runtime/options/option.js';
 import type { OptionValues, ComponentDefinition } from '../runtime/options/option.js';

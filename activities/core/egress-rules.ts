@@ -2,8 +2,8 @@
 import ipaddr from 'ipaddr.js';
 import { hostOf, matchesHost, normalizeHost, portOf, parseIpAddress } from './addresses.js';
 import type { Address, HostResolver } from './addresses.js';
-import { createEndpointMatcher } from './places.js';
-import type { ProtectedEndpoint } from './places.js';
+import { createEndpointMatcher } from './endpoints.js';
+import type { ProtectedEndpoint } from './endpoints.js';
 
 /** Egress policy settings. List entries are host names, `*.example.org`, IP addresses or CIDRs. */
 export interface EgressOptions {

@@ -3,7 +3,11 @@ import { formatDuration } from '../../api/core/duration.js';
 import { readBootstrapKubeconfig } from '../../api/migration/bootstrap-kubeconfig.js';
 import { ownerMigrationUid, HUB_KINDS, type HubObject } from '../../api/migration/hub-kinds.js';
 import { MIGRATION_MARK, MIGRATION_ANNOTATIONS } from '../../api/migration/names.js';
-import { signStatement, MigrationRejectedError, type SignedStatement } from '../../api/migration/voucher.js';
+import {
+  signStatement,
+  MigrationRejectedError,
+  type SignedStatement,
+} from '../../api/migration/signed-token.js';
 import type { ObjectKey } from '../../kube/object.js';
 import { readAccountAddon, type GlobalHubContext } from './global-hub.js';
 import { findOwningMigration } from './holders.js';

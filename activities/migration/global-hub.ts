@@ -1,7 +1,7 @@
 import type { Signer } from '../../api/core/signature.js';
 import type { EncryptForHub } from '../../api/migration/hub-key.js';
 import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
-import type { MigrationRun } from '../../api/migration/voucher.js';
+import type { MigrationRun } from '../../api/migration/signed-token.js';
 import type { KubeClient } from '../../kube/client.js';
 
 /** Access to the global hub for one step of one run. */

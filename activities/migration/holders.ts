@@ -4,7 +4,7 @@ import { MIGRATION_MARK, MIGRATION } from '../../api/migration/names.js';
 import { parseClusterResults } from '../../api/migration/results.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { isMigrationEndPhase, hasPendingWork, clusterNamesWhere } from '../../api/migration/stages.js';
-import { signStatement } from '../../api/migration/voucher.js';
+import { signStatement } from '../../api/migration/signed-token.js';
 import { listPages } from '../../kube/pages.js';
 import type { GlobalSteps, ValidationObjection } from '../../workflows/migration/contract-steps.js';
 import type { GlobalHubContext } from './global-hub.js';

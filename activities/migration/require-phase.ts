@@ -3,7 +3,7 @@
  */
 import { MIGRATION } from '../../api/migration/names.js';
 import type { Migration } from '../../api/migration/schema.js';
-import { MigrationRejectedError } from '../../api/migration/voucher.js';
+import { MigrationRejectedError } from '../../api/migration/signed-token.js';
 import type { GlobalHubContext } from './global-hub.js';
 
 type Phase = NonNullable<NonNullable<Migration['status']>['phase']>;

@@ -14,7 +14,7 @@ import type { ManifestWork } from '../../api/placement/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { ReplicationId, WriteResult } from '../../workflows/placement/contract-activities.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
-import { retryHubWrite } from './retried.js';
+import { retryHubWrite } from './retry-write.js';
 import { ensureView } from './views.js';
 
 const claimAnnotation = (uid: string): string => `${PLACEMENT_ANNOTATIONS.claimPrefix}${uid}`;

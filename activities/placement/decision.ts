@@ -13,7 +13,7 @@ import type { Placement, PlacementDecision } from '../../api/placement/types.js'
 import type { TypedObject } from '../../kube/object.js';
 import type { HubFacts, WriteResult } from '../../workflows/placement/contract-activities.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
-import { retryHubWrite } from './retried.js';
+import { retryHubWrite } from './retry-write.js';
 
 /** The desired decisions of a Placement. */
 export interface WantedDecision {

@@ -13,7 +13,7 @@ import type { DRCluster, ManifestWork } from '../../api/placement/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { WriteResult } from '../../workflows/placement/contract-activities.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
-import { retryHubWrite } from './retried.js';
+import { retryHubWrite } from './retry-write.js';
 import { ensureView } from './views.js';
 
 const FENCE_API = 'csiaddons.openshift.io/v1alpha1';

@@ -1,8 +1,8 @@
 import { RAMEN_ANNOTATIONS, RAMEN_FINALIZERS } from '../../api/placement/names.js';
 import type { WriteResult } from '../../workflows/placement/contract-activities.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
-import { drpcOwnerAnnotations } from './marks.js';
-import { retryHubWrite } from './retried.js';
+import { drpcOwnerAnnotations } from './owner-annotations.js';
+import { retryHubWrite } from './retry-write.js';
 
 /**
  * Adds the finalizer and owner annotations to a Placement (P1.5). Rejects a Placement that belongs to another

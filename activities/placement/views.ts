@@ -7,7 +7,7 @@ import type { ManagedClusterView } from '../../api/placement/types.js';
 import { isAlreadyExists } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
-import { drpcOwnerAnnotations } from './marks.js';
+import { drpcOwnerAnnotations } from './owner-annotations.js';
 
 /** Backoff for polling a new view. A healthy agent responds within the first interval. */
 const POLL_BACKOFF = { minMs: 40, maxMs: 500 };

@@ -3,7 +3,7 @@ import { canonicalJson } from '../../api/core/json.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import type { VolumeReplicationGroup } from '../../api/placement/types.js';
 import type { ClusterAnswer, VrgWant } from '../../workflows/placement/contract-activities.js';
-import type { DrpcContext } from './scene.js';
+import type { DrpcContext } from './drpc-context.js';
 import { buildVrg } from './vrg-manifest.js';
 
 /** Returns the storage classes that a cluster's volumes use, falling back to its last known VRG. */

@@ -17,9 +17,9 @@ import type { ManifestWork, VolumeReplicationGroup } from '../../api/placement/t
 import type { KubeObject } from '../../kube/object.js';
 import type { VrgWant, WriteResult } from '../../workflows/placement/contract-activities.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
-import { drpcOwnerAnnotations } from './marks.js';
-import { retryHubWrite } from './retried.js';
-import type { DrpcContext } from './scene.js';
+import { drpcOwnerAnnotations } from './owner-annotations.js';
+import { retryHubWrite } from './retry-write.js';
+import type { DrpcContext } from './drpc-context.js';
 import { readRamenSettings } from './settings.js';
 import { isSameVrgManifest } from './vrg-current.js';
 import { buildVrg } from './vrg-manifest.js';

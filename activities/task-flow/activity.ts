@@ -14,7 +14,7 @@ import { parseFlowSpec } from '../../api/task-flow/read-spec.js';
 import { READ_TIMEOUT_MS } from '../../workflows/task-flow/contract.js';
 import type { FlowCall, FlowReply, WorkerRequest } from '../../workflows/task-flow/contract.js';
 import { steadyHeartbeats } from '../core/heartbeats.js';
-import { startAttemptMonitor } from '../core/pulse.js';
+import { startAttemptMonitor } from '../core/attempt-monitor.js';
 import { createAttemptContext, createReadContext, createLiveReader } from './contexts.js';
 import type { ContextDependencies } from './contexts.js';
 import { errorToFlowReply } from './errors.js';

@@ -3,14 +3,14 @@ import { isGoing } from '../../api/task-flow/context.js';
 import type { Look } from '../../api/task-flow/context.js';
 import { isFinalRunStatus } from '../../api/task-flow/definition.js';
 import type { Definition } from '../../api/task-flow/definition.js';
-import { MAX_REQUEST_AGE_MS, requestedAt } from '../../api/task-flow/marks.js';
+import { MAX_REQUEST_AGE_MS, requestedAt } from '../../api/task-flow/annotations.js';
 import { failed } from '../../api/task-flow/outcomes.js';
 import { ARCHIVED } from '../../workflows/task-flow/contract.js';
 import type { FlowDecision, FlowReply } from '../../workflows/task-flow/contract.js';
 import { requireBoundedSize, truncateFlowMessage } from './errors.js';
 import { buildFlowOutline } from './outline.js';
 import type { FlowTiming } from './outline.js';
-import { unknownValueOutcome } from './take-up.js';
+import { unknownValueOutcome } from './starting-point.js';
 
 type ObservedFields = FlowReply['shown'];
 

@@ -9,7 +9,7 @@ import type { FlowCall, FlowReply, FlowPosition, WorkerRequest } from '../../wor
 import { decideNextStep, requireKnownStatus, observeForStatus } from './decide.js';
 import { requireBoundedSize, truncateFlowMessage } from './errors.js';
 import type { FlowTiming } from './outline.js';
-import { resolveStartingPoint } from './take-up.js';
+import { resolveStartingPoint } from './starting-point.js';
 
 const MAX_ITEMS = 200;
 

@@ -4,7 +4,7 @@ import { isGoing } from '../../api/task-flow/context.js';
 import type { Look } from '../../api/task-flow/context.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import type { FlowObject, Kind } from '../../api/task-flow/kind.js';
-import { getLockHolder, flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/marks.js';
+import { getLockHolder, flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/annotations.js';
 import type { FlowNotice, ObjectStanding } from '../../workflows/task-flow/contract.js';
 import { truncateFlowMessage } from './errors.js';
 

@@ -17,11 +17,11 @@ import { findEngines } from '../../components/terraform/shared/engines.js';
 import { withLock } from '../../runtime/file-lock.js';
 import type { ServerAddress } from '../../components/terraform/shared/server-requests.js';
 import { folderPaths, readRunnerOrder } from '../../components/terraform/runner/folder.js';
-import { inspectRunner, type RunnerLiveness } from '../../components/terraform/runner/look.js';
+import { inspectRunner, type RunnerLiveness } from '../../components/terraform/runner/inspect-runner.js';
 import { salvage } from '../../components/terraform/runner/salvage.js';
 import { createServerClient } from '../../components/terraform/runner/server-client.js';
 import { startRunner, writeRunnerOrder } from '../../components/terraform/runner/start.js';
-import { createCapacityQueue, type CapacityWaitOptions } from './waiting-line.js';
+import { createCapacityQueue, type CapacityWaitOptions } from './capacity-queue.js';
 
 export interface HostSettings {
   /** Holds the operation directories and the host ID. */

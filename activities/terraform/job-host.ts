@@ -17,7 +17,7 @@ import { fromKubeError } from '../core/kube-errors.js';
 import { createWorkspaceKubeClient, type ClusterReader } from './fetch/account.js';
 import type { IacServer } from './iac-server.js';
 import { JOB_LABEL, buildOperationJob, type JobServer } from './job.js';
-import { isOperationFinished } from './operation-news.js';
+import { isOperationFinished } from './operation-update.js';
 import { awaitServerResponse, refusedAnswer } from './refusals.js';
 import { START_REJECTION_REASONS, type StartTask } from './start.js';
 import { assertOperationOfRun, watchOperation, withHeartbeats } from './watch.js';

@@ -3,7 +3,7 @@ import { ServerRefused } from '../../components/terraform/shared/server-requests
 import type { StartAnswer, TfExecutingActivities } from '../../workflows/terraform/contract-activities.js';
 import type { EngineHost, OperationStartInput } from './host.js';
 import type { IacServer } from './iac-server.js';
-import { isOperationFinished } from './operation-news.js';
+import { isOperationFinished } from './operation-update.js';
 import { refusedAnswer } from './refusals.js';
 import { assertOperationOfRun } from './watch.js';
 

@@ -4,7 +4,7 @@ import type { OperationRecord } from '../../api/terraform/operation.js';
 import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
 import type { EngineHost } from './host.js';
 import type { IacServer } from './iac-server.js';
-import { isOperationFinished } from './operation-news.js';
+import { isOperationFinished } from './operation-update.js';
 
 /**
  * Recovers the data of crashed runners, and removes the directories of finished runs. Until a run finishes, its apply

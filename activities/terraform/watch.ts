@@ -5,7 +5,7 @@ import { parseOperationId } from '../../api/terraform/operation-terms.js';
 import type { OperationView } from '../../api/terraform/operation.js';
 import type { OperationUpdate, WatchTask } from '../../workflows/terraform/contract-activities.js';
 import type { IacServer } from './iac-server.js';
-import { isOperationFinished, buildOperationUpdate } from './operation-news.js';
+import { isOperationFinished, buildOperationUpdate } from './operation-update.js';
 import { awaitServerResponse } from './refusals.js';
 import { ApplicationFailure } from '@temporalio/common';
 

@@ -7,7 +7,7 @@ import { ANNOTATIONS } from '../core/group.js';
 import { MIGRATION_ANNOTATIONS } from './names.js';
 import type { Migration, MigrationCondition } from './schema.js';
 import type { MigrationEndPhase } from './stages.js';
-import type { MigrationOperation } from './voucher.js';
+import type { MigrationOperation } from './signed-token.js';
 
 /** The run of one epoch. */
 export interface MigrationRunRecord {

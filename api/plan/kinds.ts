@@ -1,5 +1,5 @@
 import { ANNOTATIONS } from '../core/group.js';
-import { PLAN_VERBS } from './authority.js';
+import { PLAN_VERBS } from './plan-verbs.js';
 import type { Access, KindDescriptor, PrinterColumn } from '../core/kind-descriptor.js';
 import { DR_KIND_NAMES, type DrKind } from './kind-names.js';
 import { executionSpecSchema, executionStatusSchema } from './schema/execution.js';

@@ -1,7 +1,7 @@
 /** Descriptors of the Terraform CRDs (T1.1). */
 import type { Access, KindDescriptor, PrinterColumn } from '../core/kind-descriptor.js';
 import { IAC_ANNOTATIONS, RUN_REQUEST_VERBS, WORKSPACE_REQUEST_VERBS } from './annotations.js';
-import { WORKSPACE_VERBS } from './authority.js';
+import { WORKSPACE_VERBS } from './workspace-verbs.js';
 import { TERRAFORM_GROUP, TERRAFORM_KIND_NAMES } from './kind-names.js';
 import { notificationTargetSpecSchema } from './schema/notification-target.js';
 import { runSpecSchema, runStatusSchema } from './schema/run.js';

@@ -12,7 +12,7 @@ import { down, up } from '../../local/index.js';
 import type { ChildCommand, UpOptions } from '../../local/index.js';
 import { buildNodeCommand } from '../../local/node-program.js';
 import { dataPaths } from '../../local/paths.js';
-import { openSimCluster } from '../../local/placement/site-handle.js';
+import { openSimCluster } from '../../local/placement/cluster-handle.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import type { DataPaths } from '../../local/paths.js';
 import { isRecordedProcessAlive, readState } from '../../local/state.js';

@@ -12,7 +12,7 @@ import type { Bench } from './bench.js';
 import { watchObjects, type ObjectWatch } from './object-watch.js';
 import { countApiWrites } from './own-writes.js';
 import { withProgressStep } from './progress.js';
-import { watchViewLatency, type ViewLatency } from './questions.js';
+import { watchViewLatency, type ViewLatency } from './view-latency.js';
 import type { LocalEnvironmentControl } from './system.js';
 
 export interface PlacementHub {

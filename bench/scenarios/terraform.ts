@@ -3,7 +3,7 @@ import { withProgressStep } from '../lib/progress.js';
 import { measureCallbacks } from '../terraform/callbacks.js';
 import { measureIdleWorkspaces } from '../terraform/idle.js';
 import { measureTerraformCancel, measureTerraformRuns } from '../terraform/runs.js';
-import { openTerraformBench } from '../terraform/site.js';
+import { openTerraformBench } from '../terraform/terraform-bench.js';
 import { measureStates } from '../terraform/states.js';
 
 export const terraformScenario: Scenario = {

@@ -9,7 +9,7 @@ import { DIGEST_HEADER } from '../../api/terraform/operation.js';
 import { RUNS_PATH, type PinnedRunTask, type RunPin } from '../../api/terraform/run-pin.js';
 import type { TaskCall, TaskRequestFacts } from '../../api/terraform/run-task.js';
 import { createDirectoryKeySource } from '../../runtime/encryption/key-folder.js';
-import { openKeyring } from '../../runtime/encryption/key-ring.js';
+import { openKeyring } from '../../runtime/encryption/keyring.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import {
   openServerRequests,

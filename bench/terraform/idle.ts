@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Figure } from '../lib/figures.js';
-import type { TerraformBench } from './site.js';
+import type { TerraformBench } from './terraform-bench.js';
 
 const CONCURRENCY = 20;
 /** Time for deferred work to finish after the last workspace is created. */

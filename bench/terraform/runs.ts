@@ -4,7 +4,7 @@ import type { Figure, Unit } from '../lib/figures.js';
 import { readProcessUsage } from '../lib/processes.js';
 import { median, sum } from '../lib/statistics.js';
 import { watchRunners, type RunnerWatch } from './runners.js';
-import type { TerraformBench } from './site.js';
+import type { TerraformBench } from './terraform-bench.js';
 
 const POLL_MS = 10;
 /** Work done just after a run has finished still counts toward it. */

@@ -6,11 +6,11 @@ import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SERVER_AUDIENCE } from '../../api/terraform/run-pin.js';
-import { createTfServerClient, type TfServerClient } from '../../client/cli/terraform/server/ask.js';
-import { createWorkspaceStateClient } from '../../client/cli/terraform/state/state-desk.js';
+import { createTfServerClient, type TfServerClient } from '../../client/cli/terraform/server/client.js';
+import { createWorkspaceStateClient } from '../../client/cli/terraform/state/state-client.js';
 import type { Figure } from '../lib/figures.js';
 import { median } from '../lib/statistics.js';
-import type { TerraformBench } from './site.js';
+import type { TerraformBench } from './terraform-bench.js';
 
 const MIB = 1024 ** 2;
 

@@ -21,9 +21,9 @@ import {
 import type { SignalResult, StartResult } from './calls.js';
 import { findPollers } from './pollers.js';
 import type { Pollers } from './pollers.js';
-import { createStageHistoryReader } from './stage-stories.js';
+import { createStageHistoryReader } from './stage-history-reader.js';
 import type { StageRef } from './stage-history.js';
-import type { StageActions } from './stage-stories.js';
+import type { StageActions } from './stage-history-reader.js';
 import { readTemporalIdentity } from './temporal-identity.js';
 import type { TemporalIdentity } from './temporal-identity.js';
 import { SIGNALS, taskQueues } from '../../workflows/core/contract.js';

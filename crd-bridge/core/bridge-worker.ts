@@ -5,9 +5,9 @@ import { packageVersion } from '../../runtime/package-version.js';
 import { taskQueues } from '../../workflows/core/contract.js';
 import { createMirrorEndpoint } from './mirror-endpoint.js';
 import { secondsSinceScheduled } from './mirror-lag.js';
-import type { Controller } from './row.js';
+import type { Controller } from './controller.js';
 import type { Services } from './services.js';
-import { SHORT_ACTIVITY_HEARTBEAT_MS, heartbeatInterceptor } from '../../runtime/signs-of-life.js';
+import { SHORT_ACTIVITY_HEARTBEAT_MS, heartbeatInterceptor } from '../../runtime/heartbeats.js';
 
 export interface BridgeWorkerOptions extends Pick<Services, 'cluster' | 'config' | 'metrics'> {
   connection: NativeConnection;

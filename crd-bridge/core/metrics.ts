@@ -1,7 +1,7 @@
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { Histogram } from 'prom-client';
 import { createHistogram } from '../../runtime/histogram.js';
-import { createCallbackGauge } from './read-gauge.js';
+import { createCallbackGauge } from './callback-gauge.js';
 import type { MutexLoad } from './mutex.js';
 import type { OnWrite } from './status-writer.js';
 

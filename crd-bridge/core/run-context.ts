@@ -1,6 +1,6 @@
 import type { RunDescription } from '../../client/runs/runs.js';
 import type { Cacheable } from '../../kube/informer.js';
-import type { RunReconcilerOptions } from './run-controller-options.js';
+import type { RunReconcilerOptions } from './run-reconciler-options.js';
 import { isInOtherTemporal } from './temporal-identity.js';
 import type { TemporalIdentity } from './temporal-identity.js';
 import type { RunView } from './kind.js';

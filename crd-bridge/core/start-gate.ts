@@ -4,7 +4,7 @@ import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import { describeControllerEvidence, findPreviousController } from '../../kube/previous-controller.js';
 import type { BridgeConfig } from '../config.js';
-import { createCrdCheck } from './definitions-look.js';
+import { createCrdCheck } from './crd-check.js';
 import { createGate } from './gate.js';
 import { createOtherInstallationCheck } from './other-installation.js';
 import type { StartGate } from './gate.js';

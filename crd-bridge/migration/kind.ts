@@ -15,7 +15,7 @@ import {
 } from '../../workflows/migration/contract.js';
 import type { ReleaseCause, RunKind, RunState, RunView } from '../core/kind.js';
 import { keyOf, refOf } from '../core/object-ref.js';
-import { endInterruptedMigration } from './cut-short.js';
+import { endInterruptedMigration } from './interrupted.js';
 import { hasOpenBatch } from './dead-holders.js';
 import type { MigrationControllerDeps } from './deps.js';
 import { loadClusterResults } from './result-map.js';

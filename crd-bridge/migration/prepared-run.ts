@@ -13,11 +13,11 @@ import {
   verifyMigrationToken,
   MigrationRejectedError,
   digestMigrationSpec,
-} from '../../api/migration/voucher.js';
+} from '../../api/migration/signed-token.js';
 import { taskQueues } from '../../workflows/core/contract.js';
 import { MIGRATION_WORKFLOWS, type MigrationInput } from '../../workflows/migration/contract.js';
 import type { PreparedRun } from '../core/kind.js';
-import { endInterruptedMigration } from './cut-short.js';
+import { endInterruptedMigration } from './interrupted.js';
 import type { MigrationControllerDeps } from './deps.js';
 import { loadClusterResults } from './result-map.js';
 import { hasMigrationEnded, migrationObjectRef, currentMigrationWorkflowId } from './state.js';

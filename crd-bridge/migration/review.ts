@@ -15,7 +15,7 @@ import {
   type ReviewRequest,
   type ReviewResponse,
 } from '../core/review.js';
-import type { KindReview } from '../core/row.js';
+import type { KindReview } from '../core/controller.js';
 import type { MigrationControllerDeps } from './deps.js';
 import { loadClusterResults } from './result-map.js';
 import { hasMigrationEnded } from './state.js';

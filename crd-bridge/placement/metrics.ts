@@ -5,7 +5,7 @@ import { findRamenCondition } from '../../api/placement/control.js';
 import { schedulingIntervalMs } from '../../api/placement/policy.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import { createHistogram } from '../../runtime/histogram.js';
-import { createCallbackGauge } from '../core/read-gauge.js';
+import { createCallbackGauge } from '../core/callback-gauge.js';
 import type { PlacementCaches } from './caches.js';
 
 const OBJECT_LABELS = ['obj_type', 'obj_name', 'obj_namespace'] as const;

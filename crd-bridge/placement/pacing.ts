@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { findRamenCondition } from '../../api/placement/control.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import { keyOf } from '../core/object-ref.js';
-import type { WatchHandler } from '../core/row.js';
+import type { WatchHandler } from '../core/controller.js';
 
 /**
  * The pause between two starts, as a multiple of the hub's read latency. An action makes around a hundred sequential

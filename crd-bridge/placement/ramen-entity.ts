@@ -10,7 +10,7 @@ import type { MirrorEnvelope } from '../../workflows/core/contract.js';
 import type { PlacementEvent } from '../../workflows/placement/contract.js';
 import type { EntityView } from '../core/entity.js';
 import { keyOf, refOf } from '../core/object-ref.js';
-import type { WatchHandler } from '../core/row.js';
+import type { WatchHandler } from '../core/controller.js';
 import type { PlacementControllerDeps } from './deps.js';
 
 /** Reads the state of an object's workflow from its metadata. */

@@ -9,7 +9,7 @@ import {
   validateDrpcSpec,
   findDrpcNeighbors,
   type DrpcValidationContext,
-} from '../../api/placement/judge.js';
+} from '../../api/placement/validate.js';
 import { RAMEN_GROUP, RAMEN_LABELS, RECORDED_ANNOTATIONS } from '../../api/placement/names.js';
 import { isMetro } from '../../api/placement/policy.js';
 import { parsePlacementRequest } from '../../api/placement/requests.js';
@@ -23,7 +23,7 @@ import {
   type ReviewRequest,
   type ReviewResponse,
 } from '../core/review.js';
-import type { KindReview } from '../core/row.js';
+import type { KindReview } from '../core/controller.js';
 import type { PlacementCaches } from './caches.js';
 import type { PlacementControllerDeps } from './deps.js';
 import { DRPC_REQUEST_RULES } from './requests.js';

@@ -11,7 +11,7 @@ import type { EventRecorder } from '../core/events.js';
 import type { Log } from '../core/log.js';
 import type { KeyedMutex } from '../core/mutex.js';
 import type { StatusWriter } from '../core/status-writer.js';
-import type { AuthorizationMode } from './review/authority.js';
+import type { AuthorizationMode } from './review/authorizer.js';
 import type { AnswerTrust } from './status/answers.js';
 import type { GitOpsExecutions } from './start/checks.js';
 import type { SnapshotStore } from './start/snapshot-store.js';

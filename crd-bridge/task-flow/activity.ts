@@ -4,11 +4,11 @@ import type { FlowObject } from '../../api/task-flow/kind.js';
 import { KubeError } from '../../kube/error.js';
 import type { BridgeRequest, FlowCall, FlowReply, FlowView } from '../../workflows/task-flow/contract.js';
 import { keyOf, refOf } from '../core/object-ref.js';
-import { describeReconcileError } from '../core/trouble.js';
+import { describeReconcileError } from '../core/reconcile-problem.js';
 import type { FlowBridge, ServedKind } from './parts.js';
 import { writeRescueResult, confirmRescue } from './rescue.js';
 import { flowStatusDigest, applyFlowView } from './status.js';
-import { acquireRunLocks } from './taking.js';
+import { acquireRunLocks } from './locks.js';
 
 const DONE = { kind: 'done' } as const;
 const NO_SUCH_RESCUE = {

@@ -3,7 +3,7 @@ import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
 import { isGoing } from '../../api/task-flow/context.js';
 import { finalizerOf, isFinalRunStatus } from '../../api/task-flow/definition.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
-import { isAbandoned, flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/marks.js';
+import { isAbandoned, flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/annotations.js';
 import { FLOW_WORKFLOW, flowIdPrefix, operatorQueue } from '../../workflows/task-flow/contract.js';
 import type { FlowCondition } from '../../workflows/task-flow/contract.js';
 import { setCondition } from '../core/conditions.js';

@@ -9,7 +9,7 @@ import {
   getFlowAnnotation,
   MAX_REQUEST_AGE_MS,
   requestedAt,
-} from '../../api/task-flow/marks.js';
+} from '../../api/task-flow/annotations.js';
 import { isGitOps, findRestoreKey } from '../core/foreign-marks.js';
 
 const MAX_AHEAD_MS = 300_000;

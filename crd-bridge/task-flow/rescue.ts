@@ -11,15 +11,15 @@
 import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
 import { finalizerOf } from '../../api/task-flow/definition.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
-import { flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/marks.js';
+import { flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/annotations.js';
 import { protectionFinalizerOf } from '../../api/task-flow/operator.js';
 import { RESCUE_TYPES } from '../../api/task-flow/rescue.js';
 import type { RescueObject } from '../../api/task-flow/rescue.js';
 import { FLOW_SIGNALS } from '../../workflows/task-flow/contract.js';
 import type { FlowNotice, Rescue, RescueHint } from '../../workflows/task-flow/contract.js';
 import { keyOf, refOf } from '../core/object-ref.js';
-import { getCachedObject, enqueueOn } from '../core/row.js';
-import type { Reconciler } from '../core/row.js';
+import { getCachedObject, enqueueOn } from '../core/controller.js';
+import type { Reconciler } from '../core/controller.js';
 import { isFinishedOrAbandoned } from './entity-kind.js';
 import { checkRequestFreshness } from './freshness.js';
 import { annotationsWithout, readAndCache } from './parts.js';

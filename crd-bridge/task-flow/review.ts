@@ -3,7 +3,7 @@ import { ANNOTATIONS } from '../../api/core/group.js';
 import { canonicalJson } from '../../api/core/json.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import type { Kind } from '../../api/task-flow/kind.js';
-import { flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/marks.js';
+import { flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/annotations.js';
 import { definitionOf } from '../../api/task-flow/operator.js';
 import type { Operator } from '../../api/task-flow/operator.js';
 import { parseFlowSpec, violationToProblem } from '../../api/task-flow/read-spec.js';

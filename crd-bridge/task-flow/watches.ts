@@ -4,7 +4,7 @@ import type { FlowObject, Resource, ResourceType } from '../../api/task-flow/kin
 import { ownerLabelOf } from '../../api/task-flow/operator.js';
 import type { Informer } from '../../kube/informer.js';
 import { keyOf } from '../core/object-ref.js';
-import type { WatchHandler } from '../core/row.js';
+import type { WatchHandler } from '../core/controller.js';
 import type { FlowBridge, ServedKind } from './parts.js';
 
 /** The parts of an operator's object that matter to other objects. Excludes task progress and conditions. */

@@ -22,7 +22,7 @@ import {
   checkWorkspaceAcceptsRun,
   checkRunPermissions,
   checkAccountAndPoolUse,
-} from './review/run-rights.js';
+} from './review/run-permissions.js';
 import { findWorkspace, getLiveWorkspace } from './start/find-workspace.js';
 import { workspaceNotFound } from './start/prepare.js';
 import type { CachedRun, IacDeps } from './types.js';

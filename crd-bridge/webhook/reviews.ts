@@ -3,7 +3,7 @@ import { NO_TRACING } from '../../runtime/tracing/tracing.js';
 import type { TraceContext, Tracing } from '../../runtime/tracing/tracing.js';
 import { allowedResponse } from '../core/review.js';
 import type { JsonPatch, ReviewRequest, ReviewResponse, AdmissionRules } from '../core/review.js';
-import type { Controller } from '../core/row.js';
+import type { Controller } from '../core/controller.js';
 import { WEBHOOK_PATHS } from './configuration.js';
 
 /** Routes each request to the controller of its kind. Kinds that no controller reviews are allowed. */

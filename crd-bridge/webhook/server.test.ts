@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { validatePlan, validateWorkflow } from '../../api/plan/validate/index.js';
 import type { KubeClient } from '../../kube/client.js';
 import { createTestSealer } from '../plan/testing/sealer.js';
-import { createPlanAuthorizer } from '../plan/review/authority.js';
+import { createPlanAuthorizer } from '../plan/review/authorizer.js';
 import { renewCertificates } from './certificates.js';
 import type { CertificateMaterial } from './certificates.js';
 import { responseForProblems } from '../core/review.js';

@@ -1,6 +1,6 @@
 /** Records the effects that were applied, once per idempotency key. */
 import { createHash } from 'node:crypto';
-import type { JsonResponse } from './answer.js';
+import type { JsonResponse } from './response.js';
 
 /** One effect, shared by all requests that carried its key. */
 export interface Effect {

@@ -11,13 +11,13 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { badRequest, ok } from './answer.js';
-import type { JsonResponse } from './answer.js';
+import { badRequest, ok } from './response.js';
+import type { JsonResponse } from './response.js';
 import { createLedger } from './ledger.js';
 import type { Effects, Ledger } from './ledger.js';
 import { createTraffic } from './traffic.js';
 import type { Traffic, TrafficState } from './traffic.js';
-import { createFaultInjector, parseMilliseconds } from './trouble.js';
+import { createFaultInjector, parseMilliseconds } from './faults.js';
 
 export type { Effect, Effects } from './ledger.js';
 export type { TrafficState } from './traffic.js';

@@ -1,6 +1,6 @@
 /** The traffic model: site weights, session draining and the maintenance switch. */
-import { badRequest, notFound, ok } from './answer.js';
-import type { JsonResponse } from './answer.js';
+import { badRequest, notFound, ok } from './response.js';
+import type { JsonResponse } from './response.js';
 
 export interface TrafficState {
   sites: Record<string, { weight: number; sessions: number }>;

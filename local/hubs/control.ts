@@ -7,7 +7,7 @@ import { dataPaths } from '../paths.js';
 import { readState } from '../state.js';
 import { buildManagedClusterObjects } from './objects.js';
 import { hubPaths } from './records.js';
-import { parseDelay, DELAY_CONFIG_MAP, DELAY_SETTINGS, type DelaySettings } from './simulator/knobs.js';
+import { parseDelay, DELAY_CONFIG_MAP, DELAY_SETTINGS, type DelaySettings } from './simulator/delays.js';
 import type { HubSimulatorState } from './simulator/run.js';
 import { HUB_TYPES, type SimulatedObject } from './simulator/world.js';
 

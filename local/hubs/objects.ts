@@ -2,7 +2,7 @@
 import type { TypedObject } from '../../kube/object.js';
 import { systemNamespace } from '../system-namespace.js';
 import { ACCOUNT_NAMESPACE } from './simulator/fleet.js';
-import { DELAY_CONFIG_MAP } from './simulator/knobs.js';
+import { DELAY_CONFIG_MAP } from './simulator/delays.js';
 import { ADDON_CONFIG, HUB_TYPES, MANAGED_ACCOUNT } from './simulator/world.js';
 
 const OCM = 'open-cluster-management.io';

@@ -1,7 +1,7 @@
 import type { KubeClient } from '../../kube/client.js';
 import type { HubLink } from './cache.js';
 import type { SimAgentsConfig } from './config.js';
-import type { SimSettingsHolder } from './knobs.js';
+import type { SimSettingsHolder } from './settings.js';
 import type { SimStorage } from './volumes.js';
 
 /** The dependencies shared by all simulated agents of a managed cluster. */

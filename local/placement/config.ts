@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import type { SimSettings } from './knobs.js';
+import type { SimSettings } from './settings.js';
 import type { SimS3Profile } from './s3.js';
 
 /** Configuration of the process that runs a managed cluster's agents. */

@@ -9,7 +9,7 @@ import type { HubLink } from './cache.js';
 import { createClaimAgent } from './claims.js';
 import { readSimConfig, type SimAgentsConfig, type SimHubConfig } from './config.js';
 import { createGitopsAgent } from './gitops.js';
-import { DEFAULT_SIM_SETTINGS, SimSettingsHolder, mergeSimSettings } from './knobs.js';
+import { DEFAULT_SIM_SETTINGS, SimSettingsHolder, mergeSimSettings } from './settings.js';
 import { createLeaseAgent, createLeaseController } from './lease.js';
 import { createFenceAgent, createModeAgent } from './modes.js';
 import { startSimServer } from './server.js';

@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { appendFile, mkdir, open, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '../../api/core/errors.js';
-import type { SimSettingsHolder } from './knobs.js';
+import type { SimSettingsHolder } from './settings.js';
 
 /** The metadata of an image. Stored in `state.json`. */
 export interface SimImageState {

@@ -8,7 +8,7 @@ import {
   unprotectClaim,
   type SelectedClaim,
 } from './protect.js';
-import { hasTrueCondition, type VrgReconcileResult, type VrgReconcileContext } from './look.js';
+import { hasTrueCondition, type VrgReconcileResult, type VrgReconcileContext } from './vrg-reconcile.js';
 
 const UNIT_MS: Record<string, number> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
 const BUSY_MS = 100;

@@ -1,6 +1,6 @@
 import type { SimVrg } from './kinds.js';
 import { VRG_CLAIM_FINALIZER, releaseClaim, listSelectedClaims, type SelectedClaim } from './protect.js';
-import type { VrgReconcileResult, VrgReconcileContext } from './look.js';
+import type { VrgReconcileResult, VrgReconcileContext } from './vrg-reconcile.js';
 import { buildProtectedPvc } from './vrg-primary.js';
 
 const BUSY_MS = 100;

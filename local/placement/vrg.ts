@@ -9,7 +9,7 @@ import { removeStorageFinalizer, type ClaimUsage } from './claims.js';
 import { SIM_KINDS, setSimCondition, type SimCondition, type SimVrg, type SimVrgStatus } from './kinds.js';
 import { archiveVrg, deleteVrgFromStores, releaseClaim, listSelectedClaims } from './protect.js';
 import { createSimWorkQueue } from './queue.js';
-import type { VrgReconcileContext } from './look.js';
+import type { VrgReconcileContext } from './vrg-reconcile.js';
 import { reconcilePrimaryVrg } from './vrg-primary.js';
 import { reconcileSecondaryVrg } from './vrg-secondary.js';
 

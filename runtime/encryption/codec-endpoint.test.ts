@@ -7,7 +7,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { defaultPayloadConverter } from '@temporalio/common';
 import { createCodecEndpoint } from './codec-endpoint.js';
 import type { CodecEndpointOptions } from './codec-endpoint.js';
-import { openKeyring } from './key-ring.js';
+import { openKeyring } from './keyring.js';
 import { createEncryptionCodec } from './payload-codec.js';
 
 const servers: Server[] = [];

@@ -3,9 +3,9 @@ import type { DataConverter } from '@temporalio/common';
 import { chainCodecs, compressingConverter, createCompressionCodec } from '../compression.js';
 import { packageRoot } from '../package-root.js';
 import { createDirectoryKeySource } from './key-folder.js';
-import { openKeyring } from './key-ring.js';
+import { openKeyring } from './keyring.js';
 import { createEncryptionCodec } from './payload-codec.js';
-import type { KeySource } from './key-ring.js';
+import type { KeySource } from './keyring.js';
 
 /** The built failure converter module, which the components and the encrypted workflow bundle load. */
 export const FAILURE_CONVERTER_PATH = join(

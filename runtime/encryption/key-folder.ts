@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { KeyringError } from './key-ring.js';
-import type { KeySource } from './key-ring.js';
+import { KeyringError } from './keyring.js';
+import type { KeySource } from './keyring.js';
 
 /** Reads a keyring from a directory with one file per entry, such as a mounted Secret. Ignores hidden files. */
 export function createDirectoryKeySource(path: string): KeySource {

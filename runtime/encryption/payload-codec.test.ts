@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { defaultPayloadConverter, type Payload } from '@temporalio/common';
 import { describe, expect, it } from 'vitest';
-import { openKeyring, parseEncryptionKeys } from './key-ring.js';
+import { openKeyring, parseEncryptionKeys } from './keyring.js';
 import { createEncryptionCodec, ENCRYPTED } from './payload-codec.js';
 
 const key = (): string => randomBytes(32).toString('base64');

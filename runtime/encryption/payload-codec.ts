@@ -1,7 +1,7 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import type { Payload, PayloadCodec } from '@temporalio/common';
 import protocol from '@temporalio/proto';
-import type { Keyring } from './key-ring.js';
+import type { Keyring } from './keyring.js';
 
 const proto = protocol.temporal.api.common.v1.Payload;
 

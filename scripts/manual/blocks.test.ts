@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { WALKS } from '../../test/big/manual/walks.js';
-import { listMarkdownPages } from '../site/places.js';
+import { listMarkdownPages } from '../site/entries.js';
 import { findShellBlocks, findUncoveredBlocks } from './blocks.js';
 
 const PAGES = ['README.md', ...listMarkdownPages('.', 'docs'), ...listMarkdownPages('.', 'examples')];

@@ -47,7 +47,7 @@ export const COMPATIBILITY_MUTATIONS: readonly Mutation[] = [
     breaks: 'a flow schedules its observation before its task',
     edits: [
       {
-        file: 'workflows/task-flow/agenda.ts',
+        file: 'workflows/task-flow/scheduling.ts',
         from: '...work(state, now), ...observation(state),',
         to: '...observation(state), ...work(state, now),',
       },

@@ -111,7 +111,7 @@ export const PLAN_MUTATIONS: readonly Mutation[] = [
     ],
     guards: [
       { kind: 'tests', files: ['api/core/seal.test.ts'] },
-      { kind: 'tests', files: ['test/fuzz/seals.test.ts', 'activities/plan/attempt/vouching.test.ts'] },
+      { kind: 'tests', files: ['test/fuzz/seals.test.ts', 'activities/plan/attempt/task-verifier.test.ts'] },
     ],
   },
   {
@@ -125,7 +125,7 @@ export const PLAN_MUTATIONS: readonly Mutation[] = [
       },
     ],
     guards: [
-      { kind: 'tests', files: ['test/fuzz/seals.test.ts', 'activities/plan/attempt/vouching.test.ts'] },
+      { kind: 'tests', files: ['test/fuzz/seals.test.ts', 'activities/plan/attempt/task-verifier.test.ts'] },
     ],
   },
   {

@@ -6,7 +6,7 @@ import { createPlanMetrics } from '../../crd-bridge/plan/metrics/plan-metrics.js
 import { createComponentMetrics } from '../../runtime/program-metrics.js';
 import type { CoreComponentName } from '../../runtime/program-metrics.js';
 import { createServerMetrics } from '../../components/terraform/server/metrics.js';
-import { PROCESS_METRICS, SDK_METRICS } from './foreign-metrics.js';
+import { PROCESS_METRICS, SDK_METRICS } from './third-party-metrics.js';
 import type { MetricRow, SystemMetricRow } from './metric-row.js';
 
 export interface MetricTable {

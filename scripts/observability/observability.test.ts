@@ -7,7 +7,7 @@ import { listRepositoryFiles } from '../rules/files.js';
 import { renderDashboard } from './dashboard.js';
 import type { Panel } from './dashboard.js';
 import { ALERTS_FILE, DASHBOARDS } from './files.js';
-import { findGroupingLabels, findSeriesSelectors } from './metrics-in.js';
+import { findGroupingLabels, findSeriesSelectors } from './promql.js';
 import { seriesOf } from './metric-row.js';
 import type { MetricRow } from './metric-row.js';
 import { collectMetrics } from './metric-table.js';

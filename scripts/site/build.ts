@@ -4,10 +4,10 @@ import { join, posix, relative, resolve } from 'node:path';
 import Eleventy from '@11ty/eleventy';
 import type { UserConfig } from '@11ty/eleventy';
 import { findBrokenSiteLinks } from './check.js';
-import { INDEX_PAGE, parseManualIndex, findUnlistedPages } from './reader-index.js';
+import { INDEX_PAGE, parseManualIndex, findUnlistedPages } from './manual-index.js';
 import { configureMarkdown } from './markdown.js';
-import { findSiteEntries, listMarkdownPages, readPageTitle } from './places.js';
-import type { SiteEntry, SiteEntries } from './places.js';
+import { findSiteEntries, listMarkdownPages, readPageTitle } from './entries.js';
+import type { SiteEntry, SiteEntries } from './entries.js';
 import { readSearchOptions, buildSearchIndex, splitIntoSections } from './search-index.js';
 
 const THEME = 'scripts/site/theme';

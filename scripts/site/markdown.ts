@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import type { Markdown, MarkdownState, Token } from '@11ty/eleventy';
 import { anchorOf } from '../rules/citations.js';
 import { resolveLinkTarget } from '../rules/links.js';
-import type { SiteEntries } from './places.js';
+import type { SiteEntries } from './entries.js';
 
 interface PageData {
   source: string;

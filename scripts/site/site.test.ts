@@ -3,9 +3,9 @@ import MiniSearch from 'minisearch';
 import { describe, expect, it } from 'vitest';
 import { findBrokenSiteLinks } from './check.js';
 import { toSiteLink } from './markdown.js';
-import { findSiteEntries, listMarkdownPages, readPageTitle } from './places.js';
-import type { SiteEntries } from './places.js';
-import { INDEX_PAGE, parseManualIndex, findUnlistedPages } from './reader-index.js';
+import { findSiteEntries, listMarkdownPages, readPageTitle } from './entries.js';
+import type { SiteEntries } from './entries.js';
+import { INDEX_PAGE, parseManualIndex, findUnlistedPages } from './manual-index.js';
 import { readSearchOptions, buildSearchIndex, splitIntoSections } from './search-index.js';
 import type { SearchSection } from './search-index.js';
 

@@ -5,7 +5,7 @@ import type { FaultOptions } from '../../local/oceanbase/faults.js';
 import { OBCluster } from '../../components/task-flow/oceanbase/kinds/cluster.js';
 import { OBTenant, OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/tenant.js';
 import { eventually } from './eventually.js';
-import type { OperatorTestNamespace } from './space.js';
+import type { OperatorTestNamespace } from './test-namespace.js';
 
 export const PASSWORD = 'a-password-that-is-shown-nowhere';
 

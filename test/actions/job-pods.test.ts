@@ -9,7 +9,7 @@ import { hookId } from '../../activities/plan/attempt/clean-up.js';
 import type { Pod } from '../../activities/plan/actions/job/job-state.js';
 import { fakePodAnnotations } from '../../local/fake-node/stages.js';
 import { createAccount } from '../support/accounts.js';
-import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
 import { actionAt, condition, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 

@@ -8,7 +8,7 @@ import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { containing, openActionTestEnvironment, createActionDriver } from '../support/attempts.js';
 import type { ActionTestEnvironment } from '../support/attempts.js';
-import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
 import { servers } from '../support/servers.js';
 import { APPS, openSites } from '../support/sites.js';
 import type { Sites } from '../support/sites.js';

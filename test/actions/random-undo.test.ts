@@ -12,8 +12,8 @@ import {
   generateUndoScenario,
   runUndoScenario,
   THINGS,
-} from '../fuzz/undo/story.js';
-import type { UndoFuzzKind } from '../fuzz/undo/story.js';
+} from '../fuzz/undo/scenario.js';
+import type { UndoFuzzKind } from '../fuzz/undo/scenario.js';
 import { openActionTestEnvironment } from '../support/attempts.js';
 import type { ActionTestEnvironment } from '../support/attempts.js';
 import { servers } from '../support/servers.js';

@@ -14,7 +14,7 @@ import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
 
 let stack: Stack;
 let recorder: Recorder;

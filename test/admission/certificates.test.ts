@@ -15,7 +15,7 @@ import { issueCertificate, createCertificateAuthority } from '../../runtime/x509
 import { servers } from '../support/servers.js';
 import { http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { restartDeadComponents } from '../support/parts.js';
+import { restartDeadComponents } from '../support/stack-processes.js';
 
 let stack: Stack;
 beforeAll(async () => {

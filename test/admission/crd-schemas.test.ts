@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import type { Action, DRWorkflow } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import { submitObject } from './asking.js';
+import { submitObject } from './submit-object.js';
 import { openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 

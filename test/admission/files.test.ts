@@ -9,7 +9,7 @@ import { createStyle } from '../../client/cli/core/render/style.js';
 import { servers } from '../support/servers.js';
 import { http, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { submitObject } from './asking.js';
+import { submitObject } from './submit-object.js';
 
 let stack: Stack;
 /** A namespace without admission, for objects as bcs-drplan-controller left them. */

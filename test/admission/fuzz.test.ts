@@ -12,7 +12,7 @@ import { condition, http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { createDice } from '../fuzz/dice.js';
 import { generateValidScenario } from '../fuzz/model.js';
-import { submitObject } from './asking.js';
+import { submitObject } from './submit-object.js';
 
 const numRuns = Number(process.env.DROVER_FUZZ_CASES ?? 150);
 const seed = Number(process.env.DROVER_FUZZ_SEED ?? 20);

@@ -9,7 +9,7 @@ import type { Action, DRPlan } from '../../api/plan/types.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 import { createOpenApi } from '../../kube/openapi.js';
-import { submitObject } from './asking.js';
+import { submitObject } from './submit-object.js';
 import { connect } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
 import { actionAt, openStack, unique } from '../support/stack.js';

@@ -7,8 +7,8 @@ import { openSites } from '../support/sites.js';
 import type { Sites } from '../support/sites.js';
 import { openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { submitObject } from './asking.js';
-import type { SubmitResult } from './asking.js';
+import { submitObject } from './submit-object.js';
+import type { SubmitResult } from './submit-object.js';
 
 let stack: Stack;
 let sites: Sites;

@@ -8,8 +8,8 @@ import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { condition, http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { submitObject } from './asking.js';
-import type { SubmitResult } from './asking.js';
+import { submitObject } from './submit-object.js';
+import type { SubmitResult } from './submit-object.js';
 
 let stack: Stack;
 let unreviewed: Stack;

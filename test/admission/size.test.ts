@@ -5,7 +5,7 @@ import type { DRPlanSpec } from '../../api/plan/types.js';
 import { servers } from '../support/servers.js';
 import { http, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { submitObject } from './asking.js';
+import { submitObject } from './submit-object.js';
 
 let stack: Stack;
 beforeAll(async () => {

@@ -17,9 +17,9 @@ import type { Recorder } from '../support/recorder.js';
 import { startSecondTemporal } from '../support/second-temporal.js';
 import type { SecondTemporal } from '../support/second-temporal.js';
 import { http, poll } from '../support/stack.js';
-import { startChartComponent } from './chart/programs.js';
-import { readManualBlocks, startChartCluster, getSealKeyringData } from './chart/site.js';
-import type { ChartCluster } from './chart/site.js';
+import { startChartComponent } from './chart/components.js';
+import { readManualBlocks, startChartCluster, getSealKeyringData } from './chart/cluster.js';
+import type { ChartCluster } from './chart/cluster.js';
 import { logResult } from './sizes.js';
 
 const SYSTEM = 'drover-system';

@@ -8,7 +8,7 @@ import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { condition, http, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { readApiServerCounters, subtractCounters } from './answers.js';
+import { readApiServerCounters, subtractCounters } from './api-server-counters.js';
 import { cancelAndMeasure, createExecutions, createLoadPlans } from './load.js';
 import type { LoadExecution } from './load.js';
 import { readMemoryUsage, readMemoryLimit, formatMemory } from './memory.js';

@@ -18,7 +18,7 @@ import type { KubeObject } from '../../kube/object.js';
 import { down, up } from '../../local/index.js';
 import type { UpResult } from '../../local/index.js';
 import { droverIn } from '../support/drover.js';
-import { restartDeadComponents, kill } from '../support/parts.js';
+import { restartDeadComponents, kill } from '../support/stack-processes.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { startSecondTemporal } from '../support/second-temporal.js';

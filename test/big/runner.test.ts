@@ -11,7 +11,7 @@ import {
   type TestOperation,
   type PlanCache,
   type RunnerTestEnv,
-} from '../terraform/support/rig.js';
+} from '../terraform/support/runner-env.js';
 import { recordingResource } from '../terraform/support/configurations.js';
 import { logResult } from './sizes.js';
 

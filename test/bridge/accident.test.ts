@@ -8,7 +8,7 @@ import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { taskQueues } from '../../workflows/core/contract.js';
 import { WORKFLOW_TYPES } from '../../workflows/plan/contract.js';
-import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { startSecondTemporal } from '../support/second-temporal.js';

@@ -12,7 +12,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION, FINALIZERS, GROUP, LABELS } from '../../api/core/group.js';
 import type { DRPlan, DRPlanExecution } from '../../api/plan/types.js';
 import { findServingBridge } from '../../client/cli/core/serving-bridge.js';
-import { CLAIM_CONFIG_MAP, createClaimTokenStore } from '../../kube/claim-words.js';
+import { CLAIM_CONFIG_MAP, createClaimTokenStore } from '../../kube/claim-tokens.js';
 import { createInformer } from '../../kube/informer.js';
 import type { Cacheable } from '../../kube/informer.js';
 import { readEndpoints } from '../../local/endpoints.js';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { request } from 'undici';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { clusterId } from '../../api/core/cluster-id.js';
-import { CLAIM_CONFIG_MAP, createClaimTokenStore } from '../../kube/claim-words.js';
+import { CLAIM_CONFIG_MAP, createClaimTokenStore } from '../../kube/claim-tokens.js';
 import { readClusterUid } from '../../kube/cluster-id.js';
 import { createClaimNote } from '../../runtime/claim-note.js';
 import { createClusterClaim, REMEMBERED_CLAIM_TOKENS } from '../../runtime/cluster-claim.js';

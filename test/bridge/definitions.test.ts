@@ -4,7 +4,7 @@ import { GROUP } from '../../api/core/group.js';
 import { drover } from '../support/drover.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
-import { kill, repairStack } from '../support/parts.js';
+import { kill, repairStack } from '../support/stack-processes.js';
 import { http, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { startReplica } from './replica.js';

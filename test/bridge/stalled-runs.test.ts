@@ -8,7 +8,7 @@ import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import { startReplica } from './replica.js';
 import type { Replica } from './replica.js';
 import { drover } from '../support/drover.js';
-import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { actionAt, condition, http, openStack, poll, unique } from '../support/stack.js';

@@ -4,7 +4,7 @@ import { ANNOTATIONS, API_VERSION, FINALIZERS } from '../../api/core/group.js';
 import type { Kind } from '../../api/core/group.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import { createAccount, grant } from '../support/accounts.js';
-import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { http, openStack, poll, unique } from '../support/stack.js';

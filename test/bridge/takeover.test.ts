@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { API_VERSION, FINALIZERS, GROUP } from '../../api/core/group.js';
 import type { DRPlan, DRPlanExecution } from '../../api/plan/types.js';
-import { restartDeadComponents, kill } from '../support/parts.js';
+import { restartDeadComponents, kill } from '../support/stack-processes.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';

@@ -7,8 +7,8 @@ import type { KubeObject } from '../../kube/object.js';
 import { servers } from '../support/servers.js';
 import { actionAt, condition, openStack, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { APPS, openClusternetTestEnv } from './rig.js';
-import type { Feed, ClusternetTestEnv, Site } from './rig.js';
+import { APPS, openClusternetTestEnv } from './test-env.js';
+import type { Feed, ClusternetTestEnv, Site } from './test-env.js';
 
 let clusternetEnv: ClusternetTestEnv;
 let stack: Stack;

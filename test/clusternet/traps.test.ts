@@ -12,8 +12,8 @@ import { containing, matching, openActionTestEnvironment, createActionDriver } f
 import type { ActionTestEnvironment, ActionDriver } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
 import { unique } from '../support/stack.js';
-import { APPS, openClusternetTestEnv } from './rig.js';
-import type { Feed, ClusternetTestEnv, Site } from './rig.js';
+import { APPS, openClusternetTestEnv } from './test-env.js';
+import type { Feed, ClusternetTestEnv, Site } from './test-env.js';
 
 const subscriptions = createSubscriptionHandler({ finalizerWaitMs: 15_000, driftAfterMs: 2000 });
 const localizations = createLocalizationHandler({ finalizerWaitMs: 15_000 });

@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { StoreBackend } from '../../components/terraform/store/backend.js';
 import { openFileBackend } from '../../components/terraform/store/files/file-backend.js';
 import { openPostgresBackend } from '../../components/terraform/store/postgres/postgres-backend.js';
-import { findPostgresBinDir, startPostgres } from '../terraform/support/own-postgres.js';
+import { findPostgresBinDir, startPostgres } from '../terraform/support/postgres-server.js';
 import { readJson, releasesWith } from './releases.js';
 import { finishApply, LIVE_RUN, openSampleStore, readSampleStore, WORKSPACE } from './samples/state-store.js';
 

@@ -9,13 +9,13 @@ import { readEndpoints } from '../../local/endpoints.js';
 import { dataPaths } from '../../local/paths.js';
 import { NO_TRACING } from '../../runtime/tracing/tracing.js';
 import { startReplica } from '../bridge/replica.js';
-import { restartDeadComponents, repairStack } from '../support/parts.js';
+import { restartDeadComponents, repairStack } from '../support/stack-processes.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { actionAt, condition, http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { expectConsistentFinalStatus } from './whole.js';
+import { expectConsistentFinalStatus } from './final-status.js';
 
 const exec = promisify(execFile);
 let stack: Stack;

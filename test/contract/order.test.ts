@@ -9,7 +9,7 @@ import type { Recorder } from '../support/recorder.js';
 import { condition, http, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { phasesOf } from '../support/scripted.js';
-import { expectConsistentFinalStatus } from './whole.js';
+import { expectConsistentFinalStatus } from './final-status.js';
 
 let stack: Stack;
 let recorder: Recorder;

@@ -8,7 +8,7 @@ import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { actionAt, condition, http, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { expectConsistentFinalStatus } from './whole.js';
+import { expectConsistentFinalStatus } from './final-status.js';
 
 let stack: Stack;
 let recorder: Recorder;

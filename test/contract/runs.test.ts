@@ -10,7 +10,7 @@ import { servers } from '../support/servers.js';
 import { actionAt, condition, http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { historyText } from './history.js';
-import { expectConsistentFinalStatus } from './whole.js';
+import { expectConsistentFinalStatus } from './final-status.js';
 
 let stack: Stack;
 let withoutAdmission: Stack;

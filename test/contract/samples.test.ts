@@ -3,12 +3,12 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Kind } from '../../api/core/group.js';
-import { submitObject } from '../admission/asking.js';
+import { submitObject } from '../admission/submit-object.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { expectConsistentFinalStatus } from './whole.js';
+import { expectConsistentFinalStatus } from './final-status.js';
 
 let stack: Stack;
 let recorder: Recorder;

@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { DRPlanExecution } from '../../api/plan/types.js';
-import { submitObject } from '../admission/asking.js';
+import { submitObject } from '../admission/submit-object.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { actionAt, http, openStack, unique } from '../support/stack.js';

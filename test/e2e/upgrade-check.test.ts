@@ -1,7 +1,7 @@
 /** Runs `upgrade --check` against real servers and running components. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { FoundComponent } from '../../client/cli/plan/upgrade/programs.js';
-import type { UpgradeAssessment, UpgradeState } from '../../client/cli/plan/upgrade/judge.js';
+import type { FoundComponent } from '../../client/cli/plan/upgrade/components.js';
+import type { UpgradeAssessment, UpgradeState } from '../../client/cli/plan/upgrade/assess.js';
 import type { Action } from '../../api/plan/types.js';
 import { drover } from '../support/drover.js';
 import { actionAt, openStack } from '../support/stack.js';

@@ -4,12 +4,12 @@ import { readOptions } from '../../runtime/options/read-options.js';
 import { count, listOf, oneOf, path, valueType } from '../../runtime/options/types.js';
 import { boundaryNames, TARGET_PROCESSES } from './boundaries.js';
 import type { Boundary, TargetProcess } from './boundaries.js';
-import { EXTERNAL_OPERATIONS } from './outside.js';
-import type { ExternalOperation } from './outside.js';
+import { EXTERNAL_OPERATIONS } from './external-operations.js';
+import type { ExternalOperation } from './external-operations.js';
 import { ORDINARY_KINDS } from './plans.js';
 import type { FaultScenarioKind } from './plans.js';
-import { SCRIPTED_SCENARIOS } from './set-piece.js';
-import type { ScriptedScenario } from './set-piece.js';
+import { SCRIPTED_SCENARIOS } from './scripted-scenario-names.js';
+import type { ScriptedScenario } from './scripted-scenario-names.js';
 
 /** One combination of boundary and process, or one external operation. */
 export type FaultFilter = { boundary: Boundary; role: TargetProcess } | { act: ExternalOperation };

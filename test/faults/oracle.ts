@@ -7,9 +7,9 @@ import type { DRPlan, DRPlanExecution, StageStatus } from '../../api/plan/types.
 import { QUERIES } from '../../workflows/plan/contract.js';
 import type { RunProgress, RunResult } from '../../workflows/plan/contract.js';
 import type { EffectEndpoint } from './endpoint.js';
-import { retryUnderFaults } from './insist.js';
-import type { ObjectTracker } from './objects.js';
-import type { SystemUnderTest } from './plant.js';
+import { retryUnderFaults } from './retry.js';
+import type { ObjectTracker } from './object-tracker.js';
+import type { SystemUnderTest } from './system-under-test.js';
 
 export type ViolationReporter = (violation: string) => void;
 

@@ -1,7 +1,7 @@
 /** The plans that run under faults. Together they use every action type that has an effect. */
 import type { Action, DRPlanSpec, DRWorkflowSpec } from '../../api/plan/types.js';
 import type { Boundary } from './boundaries.js';
-import type { ExternalOperation } from './outside.js';
+import type { ExternalOperation } from './external-operations.js';
 import { ECHOED_HEADER } from './endpoint.js';
 import { ACCOUNT, FOREIGN_NAMESPACE, SECRET } from './tenant.js';
 

@@ -2,8 +2,8 @@
 import { boundaryNames, TARGET_PROCESSES } from './boundaries.js';
 import type { Boundary, TargetProcess, BoundarySide } from './boundaries.js';
 import type { FaultFilter } from './options.js';
-import { EXTERNAL_OPERATIONS } from './outside.js';
-import type { ExternalOperation } from './outside.js';
+import { EXTERNAL_OPERATIONS } from './external-operations.js';
+import type { ExternalOperation } from './external-operations.js';
 import type { Random } from './random.js';
 import type { WatchFault } from './watch-faults.js';
 

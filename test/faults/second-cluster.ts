@@ -16,8 +16,8 @@ import { startDetached, stopProcess, waitReady } from '../../local/processes.js'
 import type { ProcessSpec } from '../../local/processes.js';
 import { isPortFree } from '../../local/ports.js';
 import { writePrivateFileAtomically } from '../../local/state.js';
-import { createUnderFaults } from './insist.js';
-import type { SystemUnderTest } from './plant.js';
+import { createUnderFaults } from './retry.js';
+import type { SystemUnderTest } from './system-under-test.js';
 import { createTenant } from './tenant.js';
 
 export interface SecondCluster {

@@ -1,7 +1,7 @@
 import { boundaryNames, TARGET_PROCESSES } from './boundaries.js';
 import type { Boundary, TargetProcess } from './boundaries.js';
 import { listKillCombinations, formatFaultAction } from './schedule.js';
-import type { InjectedPlanFault } from './striker.js';
+import type { InjectedPlanFault } from './fault-injector.js';
 
 /** The combinations of boundary and process for which no kill was injected. */
 export const findUncoveredCombinations = (

@@ -6,9 +6,9 @@ import { API_VERSION } from '../../api/core/group.js';
 import type { KubeClient } from '../../kube/client.js';
 import { createAccount } from '../support/accounts.js';
 import { historyTexts } from '../support/histories.js';
-import { retryUnderFaults, createUnderFaults } from './insist.js';
+import { retryUnderFaults, createUnderFaults } from './retry.js';
 import type { ViolationReporter } from './oracle.js';
-import type { SystemUnderTest } from './plant.js';
+import type { SystemUnderTest } from './system-under-test.js';
 
 /**
  * The ServiceAccount of plans that do not use the controller's identity. It has permissions only in its own namespace.

@@ -13,7 +13,7 @@ import { createPlanTestWorld, NAMESPACE } from '../../crd-bridge/plan/testing/wo
 import { buildAdmissionReview, parseAdmissionReview } from '../../crd-bridge/core/review.js';
 import { createPlanAdmissionRules } from '../../crd-bridge/plan/review/rules.js';
 import type { RunInput } from '../../workflows/plan/contract.js';
-import type { FuzzExecution, FuzzRunEnding } from './acts.js';
+import type { FuzzExecution, FuzzRunEnding } from './executions.js';
 import type { AdmissionScenario } from './model.js';
 
 /** The outcome for one object of a scenario. */

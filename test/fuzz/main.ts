@@ -5,7 +5,7 @@
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
 import { emptyFuzzCounts, admissionProperty } from './properties.js';
-import { undoProperty } from './undo/story.js';
+import { undoProperty } from './undo/scenario.js';
 
 const HELP = `Generates random valid and invalid objects. Checks that admission never crashes, that admitted objects are valid when
 their run starts, and that everything the data model allows is admitted. No server is needed.

@@ -2,8 +2,8 @@
  * Generates what the data model allows, based only on its documented tables and validation rules. It uses none of the
  * validation code under test. Every generated scenario must be admitted, run and undone.
  */
-import type { FuzzExecution } from './acts.js';
-import { generateExecutions } from './acts.js';
+import type { FuzzExecution } from './executions.js';
+import { generateExecutions } from './executions.js';
 import type { Fields, Json } from './fields.js';
 import type { Dice } from './dice.js';
 

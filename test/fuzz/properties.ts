@@ -5,7 +5,7 @@ import type { AdmissionOutcome } from './bridge.js';
 import { createDice } from './dice.js';
 import { generateValidScenario } from './model.js';
 import type { AdmissionScenario } from './model.js';
-import { mutateScenario } from './spoil.js';
+import { mutateScenario } from './mutate.js';
 
 /** Statistics of a fuzz run. */
 export interface FuzzCounts {

@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { goTarget } from '../../local/binaries-release.js';
 import { buildOpenTofu } from '../../local/binaries.js';
 import { findEngines } from '../../components/terraform/shared/engines.js';
-import { restartDeadComponents, stop } from '../support/parts.js';
+import { restartDeadComponents, stop } from '../support/stack-processes.js';
 
 /** Builds anything that is missing, which takes minutes the first time, and restarts the worker. */
 export async function prepareEngines(): Promise<void> {

@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { status } from '../../local/index.js';
 import { isRecordedProcessAlive } from '../../local/state.js';
 import type { ProcessRecord } from '../../local/state.js';
-import { kill, repairStack } from '../support/parts.js';
+import { kill, repairStack } from '../support/stack-processes.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';

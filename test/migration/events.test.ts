@@ -22,7 +22,7 @@ import {
   startMigrationTestEnvironment,
   reasonsOf,
   type MigrationTestEnvironment,
-} from './support/stand.js';
+} from './support/environment.js';
 
 let environment: MigrationTestEnvironment;
 const KAFKA = { transport: 'kafka' } as const;

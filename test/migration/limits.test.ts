@@ -9,8 +9,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { poll } from '../support/poll.js';
 import { droverIn } from '../support/drover.js';
-import { restrictToDeployedRbac } from './support/rights.js';
-import { startMigrationTestEnvironment, type MigrationTestEnvironment } from './support/stand.js';
+import { restrictToDeployedRbac } from './support/permissions.js';
+import { startMigrationTestEnvironment, type MigrationTestEnvironment } from './support/environment.js';
 
 const SHORT = { supportedConfigs: { stageTimeout: '8s' } };
 let environment: MigrationTestEnvironment;

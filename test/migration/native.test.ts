@@ -31,7 +31,7 @@ import {
   NO_ADMISSION_NAMESPACE,
   type MigrationHandle,
   type MigrationTestEnvironment,
-} from './support/stand.js';
+} from './support/environment.js';
 
 const NIGHTLY = { tags: ['nightly'] };
 let environment: MigrationTestEnvironment;

@@ -10,7 +10,7 @@ import {
   reasonsOf,
   type MigrationHandle,
   type MigrationTestEnvironment,
-} from './support/stand.js';
+} from './support/environment.js';
 
 let environment: MigrationTestEnvironment;
 

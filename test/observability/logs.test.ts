@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import { dataPaths } from '../../local/paths.js';
-import { restartDeadComponents, kill } from '../support/parts.js';
+import { restartDeadComponents, kill } from '../support/stack-processes.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';

@@ -11,7 +11,7 @@ import { freePort } from '../../runtime/free-port.js';
 import { stageWorkflowId } from '../../workflows/plan/contract.js';
 import { startCollector } from '../support/collector.js';
 import type { CollectedSpan, Collector } from '../support/collector.js';
-import { restartDeadComponents, kill } from '../support/parts.js';
+import { restartDeadComponents, kill } from '../support/stack-processes.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';

@@ -5,7 +5,7 @@ import { API_VERSION } from '../../api/core/group.js';
 import type { DRPolicySpec } from '../../api/plan/schema/policy.js';
 import type { Action, Parameter } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import { submitObject } from '../admission/asking.js';
+import { submitObject } from '../admission/submit-object.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { actionAt, condition, http, openStack, poll, unique } from '../support/stack.js';

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { dataPaths } from '../../local/paths.js';
 import { TestApplication } from './support/application.js';
-import { startPlacementTestEnv } from './support/stand.js';
+import { startPlacementTestEnv } from './support/environment.js';
 
 const DAY_MS = 86_400;
 

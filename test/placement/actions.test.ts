@@ -6,7 +6,7 @@ import type { Action, ActionStatus, DRPlanExecution } from '../../api/plan/types
 import { droverIn } from '../support/drover.js';
 import { poll } from '../support/poll.js';
 import { TestApplication } from './support/application.js';
-import { startPlacementTestEnv, type PlacementTestEnv } from './support/stand.js';
+import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
 
 let env: PlacementTestEnv;
 beforeAll(async () => {

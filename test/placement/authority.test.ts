@@ -3,7 +3,7 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { writePlacementDecision } from '../../activities/placement/decision.js';
 import { createPlacementHubClient } from '../../activities/placement/hub.js';
-import { readDrpcContext } from '../../activities/placement/scene.js';
+import { readDrpcContext } from '../../activities/placement/drpc-context.js';
 import { writeVrgWork } from '../../activities/placement/works.js';
 import { findRamenCondition } from '../../api/placement/control.js';
 import { DRPC, RAMEN_ANNOTATIONS, RAMEN_LABELS } from '../../api/placement/names.js';
@@ -13,7 +13,7 @@ import { SIM_KINDS } from '../../local/placement/kinds.js';
 import { sampleProtection } from '../../local/placement/sample.js';
 import { poll } from '../support/poll.js';
 import { TestApplication } from './support/application.js';
-import { startPlacementTestEnv, type PlacementTestEnv } from './support/stand.js';
+import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
 
 const APPLICATION_SET = { apiVersion: 'argoproj.io/v1alpha1', kind: 'ApplicationSet' };
 

@@ -11,7 +11,7 @@ import { taskQueues } from '../../workflows/core/contract.js';
 import { openAttacker } from '../support/attacker.js';
 import { poll } from '../support/poll.js';
 import { TestApplication } from './support/application.js';
-import { startPlacementTestEnv, type PlacementTestEnv } from './support/stand.js';
+import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
 
 let env: PlacementTestEnv;
 beforeAll(async () => {

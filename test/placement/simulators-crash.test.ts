@@ -6,13 +6,13 @@ import {
   isVrgSecondary,
   createManualApplication,
   type ManualApplication,
-} from './support/by-hand.js';
+} from './support/manual-application.js';
 import {
   startPlacementTestEnv,
   type SimClusterProcess,
   type PlacementTestEnv,
   type TestSite,
-} from './support/stand.js';
+} from './support/environment.js';
 import { watchVolumes } from './support/watcher.js';
 
 const HOUR_MS = 3_600_000;

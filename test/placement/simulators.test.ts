@@ -9,8 +9,8 @@ import {
   isVrgSecondary,
   createManualApplication,
   type ManualApplication,
-} from './support/by-hand.js';
-import { findLostLines, startPlacementTestEnv, type PlacementTestEnv } from './support/stand.js';
+} from './support/manual-application.js';
+import { findLostLines, startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
 import { watchVolumes } from './support/watcher.js';
 
 let env: PlacementTestEnv;

@@ -8,7 +8,7 @@ import { applyObject, readObjects } from '../../local/apply.js';
 import { SIM_KINDS, type SimDecision } from '../../local/placement/kinds.js';
 import { poll } from '../support/poll.js';
 import { TestApplication } from './support/application.js';
-import { startPlacementTestEnv, type PlacementTestEnv } from './support/stand.js';
+import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
 
 let env: PlacementTestEnv;
 beforeAll(async () => {

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import { historySizes } from '../support/history-sizes.js';
-import { submitObject } from '../admission/asking.js';
+import { submitObject } from '../admission/submit-object.js';
 import { condition, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 

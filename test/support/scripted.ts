@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { CancelledFailure, Context } from '@temporalio/activity';
 import { Client, Connection } from '@temporalio/client';
 import { poll } from './poll.js';
-import { unwrapFinishUpdate, unwrapMirrorUpdate } from '../../crd-bridge/plan/status/mirror-row.js';
+import { unwrapFinishUpdate, unwrapMirrorUpdate } from '../../crd-bridge/plan/status/mirror-handler.js';
 import type { WorkflowHandle } from '@temporalio/client';
 import { bundleWorkflowCode, DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker';
 import { ACTION_ACTIVITIES } from '../../api/plan/actions/activities.js';

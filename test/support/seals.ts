@@ -8,7 +8,7 @@ import type { ActionTask } from '../../workflows/plan/contract-tasks.js';
 import { sealedBody, sealedRun, sealedStep } from '../../workflows/plan/sealed.js';
 import { servers } from './servers.js';
 
-export { createRandomKeySealer } from '../../activities/core/testing/own-sealer.js';
+export { createRandomKeySealer } from '../../activities/core/testing/random-key-sealer.js';
 
 /** The keyring file of the stack's bridge and worker. */
 export const stackKeyringFile = (): string => dataPaths(servers.dataDir).sealRing;

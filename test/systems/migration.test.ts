@@ -3,7 +3,10 @@ import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { startMigrationTestEnvironment, type MigrationTestEnvironment } from '../migration/support/stand.js';
+import {
+  startMigrationTestEnvironment,
+  type MigrationTestEnvironment,
+} from '../migration/support/environment.js';
 
 let environment: MigrationTestEnvironment;
 beforeAll(async () => {

@@ -3,7 +3,7 @@
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { TestApplication } from '../placement/support/application.js';
-import { startPlacementTestEnv, type PlacementTestEnv } from '../placement/support/stand.js';
+import { startPlacementTestEnv, type PlacementTestEnv } from '../placement/support/environment.js';
 
 let env: PlacementTestEnv;
 beforeAll(async () => {

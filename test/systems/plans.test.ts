@@ -1,6 +1,6 @@
 /** DR plans end to end: a run with its revert, and a run that survives a crash. */
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
-import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { condition, http, openStack, poll, type Stack } from '../support/stack.js';
 

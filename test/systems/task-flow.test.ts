@@ -12,8 +12,8 @@ import {
   findRepeatedStatements,
   readTenantRoles,
 } from '../../scripts/task-flow/oceanbase.js';
-import { OperatorTestNamespace } from '../../scripts/task-flow/space.js';
-import { SHORT_WAITS, useOperatorTestEnvironment } from '../task-flow/support/stand.js';
+import { OperatorTestNamespace } from '../../scripts/task-flow/test-namespace.js';
+import { SHORT_WAITS, useOperatorTestEnvironment } from '../task-flow/support/environment.js';
 
 const environment = useOperatorTestEnvironment(
   oceanbase,

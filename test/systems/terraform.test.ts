@@ -10,7 +10,7 @@ import type { TerraformRun } from '../../api/terraform/schema/run.js';
 import type { Workspace } from '../../api/terraform/schema/workspace.js';
 import { withCachedEngines } from '../../local/engines.js';
 import { findEngines } from '../../components/terraform/shared/engines.js';
-import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
 import { openStack, poll, type Stack } from '../support/stack.js';
 import { iacObjects, type IacObjects } from '../terraform/support/iac-objects.js';
 

@@ -15,8 +15,8 @@ import { createActivityGuard } from '../../components/task-flow/kit/guard.js';
 import { compressingConverter } from '../../runtime/compression.js';
 import { recordHistory } from '../compat/record/output.js';
 import { eventually } from '../../scripts/task-flow/eventually.js';
-import { OperatorTestNamespace } from '../../scripts/task-flow/space.js';
-import { cacheOperator, workflowIdOf } from '../../scripts/task-flow/stand.js';
+import { OperatorTestNamespace } from '../../scripts/task-flow/test-namespace.js';
+import { cacheOperator, workflowIdOf } from '../../scripts/task-flow/test-environment.js';
 import { initialFlowState } from '../../workflows/task-flow/state.js';
 import { grant } from '../support/accounts.js';
 import {
@@ -24,7 +24,7 @@ import {
   LONG_TIMEOUT,
   SHORT_WAITS,
   useOperatorTestEnvironment,
-} from './support/stand.js';
+} from './support/environment.js';
 
 const environment = useOperatorTestEnvironment(
   cache,

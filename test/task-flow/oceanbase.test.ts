@@ -28,9 +28,9 @@ import {
   tenantSpec,
   topologyOf,
 } from '../../scripts/task-flow/oceanbase.js';
-import { OperatorTestNamespace } from '../../scripts/task-flow/space.js';
-import { workflowIdOf } from '../../scripts/task-flow/stand.js';
-import { LONG_TIMEOUT, SHORT_WAITS, useOperatorTestEnvironment } from './support/stand.js';
+import { OperatorTestNamespace } from '../../scripts/task-flow/test-namespace.js';
+import { workflowIdOf } from '../../scripts/task-flow/test-environment.js';
+import { LONG_TIMEOUT, SHORT_WAITS, useOperatorTestEnvironment } from './support/environment.js';
 
 const environment = useOperatorTestEnvironment(
   oceanbase,

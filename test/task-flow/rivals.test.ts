@@ -12,9 +12,9 @@ import { OBTenant, OBTenantOperation } from '../../components/task-flow/oceanbas
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { eventually } from '../../scripts/task-flow/eventually.js';
 import { createCluster, poolsOf, readTenantRoles, tenantSpec } from '../../scripts/task-flow/oceanbase.js';
-import { OperatorTestNamespace } from '../../scripts/task-flow/space.js';
-import { workflowIdOf } from '../../scripts/task-flow/stand.js';
-import { LONG_TIMEOUT, SHORT_WAITS, useOperatorTestEnvironment } from './support/stand.js';
+import { OperatorTestNamespace } from '../../scripts/task-flow/test-namespace.js';
+import { workflowIdOf } from '../../scripts/task-flow/test-environment.js';
+import { LONG_TIMEOUT, SHORT_WAITS, useOperatorTestEnvironment } from './support/environment.js';
 
 const OF_DB = { labels: { 'ref-obcluster': 'db' } };
 

@@ -24,9 +24,9 @@ import {
   tenantSpec,
   topologyOf,
 } from '../../scripts/task-flow/oceanbase.js';
-import { OperatorTestNamespace } from '../../scripts/task-flow/space.js';
-import { startOperatorTestEnvironment, workflowIdOf } from '../../scripts/task-flow/stand.js';
-import { LONG_TIMEOUT, SHORT_WAITS } from './support/stand.js';
+import { OperatorTestNamespace } from '../../scripts/task-flow/test-namespace.js';
+import { startOperatorTestEnvironment, workflowIdOf } from '../../scripts/task-flow/test-environment.js';
+import { LONG_TIMEOUT, SHORT_WAITS } from './support/environment.js';
 
 const waitUntilRunning = (testNamespace: OperatorTestNamespace, kind: Kind, name: string) =>
   testNamespace.until(kind, name, ({ status }) => status?.status === 'running');

@@ -13,8 +13,8 @@ import { createLog } from '../../runtime/log.js';
 import { listSessionProcesses } from '../../components/terraform/runner/process-session.js';
 import { fastAndSlowResources, recordingResource } from './support/configurations.js';
 import { callActivity, openHostTestEnv, type HostTestEnv } from './support/hosts.js';
-import { expectOk } from './support/own-server.js';
-import { waitForProcessExit, signalIfAlive } from './support/rig.js';
+import { expectOk } from './support/state-server.js';
+import { waitForProcessExit, signalIfAlive } from './support/runner-env.js';
 
 let env: HostTestEnv;
 let workspace: string;

@@ -18,7 +18,7 @@ import { mintServerToken } from '../../components/terraform/shared/server-tokens
 import { openStack, type Stack } from '../support/stack.js';
 import { servers } from '../support/servers.js';
 import { fastAndSlowResources } from './support/configurations.js';
-import { openTestKeyring } from './support/own-server.js';
+import { openTestKeyring } from './support/state-server.js';
 
 const POOL = 'north';
 const API = `${TERRAFORM_GROUP}/v1alpha1`;

@@ -14,7 +14,7 @@ import {
   type TestOperation,
   type PlanCache,
   type RunnerTestEnv,
-} from './support/rig.js';
+} from './support/runner-env.js';
 import { takeSlot } from './support/runs.js';
 
 let env: RunnerTestEnv;

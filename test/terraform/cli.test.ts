@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { drover, type CliResult } from '../support/drover.js';
 import { servers } from '../support/servers.js';
 import { openStack, type Stack } from '../support/stack.js';
-import { findLocalTerraform } from './support/rig.js';
+import { findLocalTerraform } from './support/runner-env.js';
 
 const run = promisify(execFile);
 const NETWORK = `

@@ -14,7 +14,7 @@ import {
   getOperationVerdict,
   type PlanCache,
   type RunnerTestEnv,
-} from './support/rig.js';
+} from './support/runner-env.js';
 
 let env: RunnerTestEnv;
 const plans: PlanCache = new Map();

@@ -16,10 +16,10 @@ import type { RunPin } from '../../api/terraform/run-pin.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
 import { createAccount } from '../support/accounts.js';
-import { openActionTestEnvironment, type ActionTestEnvironment } from '../support/life.js';
+import { openActionTestEnvironment, type ActionTestEnvironment } from '../support/action-driver.js';
 import { servers } from '../support/servers.js';
 import { GIT_HOST, startGitServer, type GitServer } from './support/git-server.js';
-import { expectOk, startTestStateServer, type TestStateServer } from './support/own-server.js';
+import { expectOk, startTestStateServer, type TestStateServer } from './support/state-server.js';
 
 const CANARY = 'canary-of-the-password';
 const FILES = { files: { 'main.tf': 'output "x" { value = 1 }\n' } };

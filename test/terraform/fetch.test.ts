@@ -22,7 +22,7 @@ import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import { createEndpointClient } from '../../kube/client.js';
 import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
 import { GIT_HOST, startGitServer, type GitServer } from './support/git-server.js';
-import { digestOf, expectOk, startTestStateServer, type TestStateServer } from './support/own-server.js';
+import { digestOf, expectOk, startTestStateServer, type TestStateServer } from './support/state-server.js';
 import { storeCompleteState } from '../../components/terraform/server/state-reading.js';
 
 let folder: string;

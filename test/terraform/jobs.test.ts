@@ -23,12 +23,12 @@ import { mintServerToken } from '../../components/terraform/shared/server-tokens
 import { cachePodReviews } from '../../components/terraform/server/auth/pods.js';
 import type { OperationUpdate } from '../../workflows/terraform/contract-activities.js';
 import { createAccount } from '../support/accounts.js';
-import { openActionTestEnvironment, type ActionTestEnvironment } from '../support/life.js';
+import { openActionTestEnvironment, type ActionTestEnvironment } from '../support/action-driver.js';
 import { servers } from '../support/servers.js';
 import { fastAndSlowResources, recordingResource } from './support/configurations.js';
 import { buildTarArchive, callActivity } from './support/hosts.js';
-import { startJobKubelet, type JobKubelet } from './support/job-player.js';
-import { expectOk, startTestStateServer, type TestStateServer } from './support/own-server.js';
+import { startJobKubelet, type JobKubelet } from './support/job-kubelet.js';
+import { expectOk, startTestStateServer, type TestStateServer } from './support/state-server.js';
 import { seedRun, preparePlan } from './support/runs.js';
 
 const ACCOUNT = 'engine';

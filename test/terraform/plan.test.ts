@@ -6,7 +6,7 @@ import { pollFor } from '../support/poll.js';
 import { OPERATION_STEPS } from '../../api/terraform/operation-terms.js';
 import type { OperationResult } from '../../api/terraform/operation-result.js';
 import { recordingResource } from './support/configurations.js';
-import { expectOk } from './support/own-server.js';
+import { expectOk } from './support/state-server.js';
 import {
   createRunnerTestEnv,
   listFilesRecursively,
@@ -14,7 +14,7 @@ import {
   getOperationVerdict,
   type TestOperationOptions,
   type RunnerTestEnv,
-} from './support/rig.js';
+} from './support/runner-env.js';
 
 let env: RunnerTestEnv;
 beforeEach(async () => {
@@ -225,7 +225,7 @@ it('an operation that is revoked before it begins never starts [T7.1]', async ()
 
 /** Wraps the real engine so that one subcommand hangs. */
 async function createHangingEngine(command: string, how = 'trap "" INT; sleep 30 & wait; wait') {
-  const { findLocalTerraform } = await import('./support/rig.js');
+  const { findLocalTerraform } = await import('./support/runner-env.js');
   const real = await findLocalTerraform();
   const path = join(env.scratch, 'terraform');
   await writeFile(path, `#!/bin/sh\nif [ "$1" = ${command} ]; then ${how}; fi\nexec ${real.path} "$@"\n`, {

@@ -7,7 +7,7 @@ import type { StoreBackend } from '../../components/terraform/store/backend.js';
 import { openPostgresBackend } from '../../components/terraform/store/postgres/postgres-backend.js';
 import { MIGRATIONS } from '../../components/terraform/store/postgres/schema.js';
 import { describeStore } from '../../components/terraform/store/testing/store.suite.js';
-import { startPostgres, type TestPostgres } from './support/own-postgres.js';
+import { startPostgres, type TestPostgres } from './support/postgres-server.js';
 
 let postgres: TestPostgres;
 beforeAll(async () => {

@@ -49,13 +49,13 @@ import {
 } from '../../workflows/terraform/contract.js';
 import type { DeliveryAnswer } from '../../workflows/terraform/contract-activities.js';
 import { createAccount } from '../support/accounts.js';
-import { openActionTestEnvironment, type ActionTestEnvironment } from '../support/life.js';
-import { kill, repairStack } from '../support/parts.js';
+import { openActionTestEnvironment, type ActionTestEnvironment } from '../support/action-driver.js';
+import { kill, repairStack } from '../support/stack-processes.js';
 import { servers } from '../support/servers.js';
 import type { ChildToStart } from './support/parent-workflow.js';
-import { startTestStateServer, type TestStateServer } from './support/own-server.js';
-import { ONE_RESOURCE_PLAN } from './support/baked-plans.js';
-import { installTerraformCrd } from './support/definitions.js';
+import { startTestStateServer, type TestStateServer } from './support/state-server.js';
+import { ONE_RESOURCE_PLAN } from './support/prebuilt-plans.js';
+import { installTerraformCrd } from './support/crds.js';
 import { uploadPlan, seedRun } from './support/runs.js';
 
 const KEY = 'canary-of-the-key';

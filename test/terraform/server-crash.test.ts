@@ -7,11 +7,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { pollFor } from '../support/poll.js';
 import { DIGEST_HEADER } from '../../api/terraform/operation.js';
-import type { Keyring } from '../../runtime/encryption/key-ring.js';
+import type { Keyring } from '../../runtime/encryption/keyring.js';
 import { mintServerToken, type TokenBearer } from '../../components/terraform/shared/server-tokens.js';
 import type { PinnedRunTask } from '../../api/terraform/run-pin.js';
 import type { TaskRequestFacts } from '../../api/terraform/run-task.js';
-import { startPostgres, type TestPostgres } from './support/own-postgres.js';
+import { startPostgres, type TestPostgres } from './support/postgres-server.js';
 import {
   createRequestSender,
   digestOf,
@@ -20,7 +20,7 @@ import {
   openTestKeyring,
   type SendServerRequest,
   type TestStateServer,
-} from './support/own-server.js';
+} from './support/state-server.js';
 import { uploadPlan, seedRun, prepareApply } from './support/runs.js';
 import { ServerExitedError, startServerProcess, type ServerProcess } from './support/server-process.js';
 

@@ -19,7 +19,7 @@ import {
   startTestStateServer,
   type SendServerRequest,
   type TestStateServer,
-} from './support/own-server.js';
+} from './support/state-server.js';
 import { uploadPlan, seedRun, prepareTestOperation, prepareApply, preparePlan } from './support/runs.js';
 
 let folder: string;

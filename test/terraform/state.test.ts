@@ -17,8 +17,8 @@ import {
   startTestStateServer,
   type SendServerRequest,
   type TestStateServer,
-} from './support/own-server.js';
-import { findLocalTerraform } from './support/rig.js';
+} from './support/state-server.js';
+import { findLocalTerraform } from './support/runner-env.js';
 import { seedRun, takeSlot } from './support/runs.js';
 
 const RBAC = 'rbac.authorization.k8s.io';

@@ -16,8 +16,8 @@ import {
   startTestStateServer,
   type SendServerRequest,
   type TestStateServer,
-} from './support/own-server.js';
-import { ENGINE, PLAN_JSON, ONE_RESOURCE_PLAN, RUNNER } from './support/baked-plans.js';
+} from './support/state-server.js';
+import { ENGINE, PLAN_JSON, ONE_RESOURCE_PLAN, RUNNER } from './support/prebuilt-plans.js';
 import { uploadPlan, seedRun, prepareApply, preparePlan } from './support/runs.js';
 
 const MINUTE_MS = 60_000;

@@ -1,7 +1,7 @@
 /** Requests with admission disabled: an unverified request counts only if the installation allows it (T1.8). */
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import type { TerraformRun } from '../../api/terraform/schema/run.js';
-import { restartDeadComponents, kill, repairStack } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
 import { openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { iacObjects, type IacObjects } from './support/iac-objects.js';

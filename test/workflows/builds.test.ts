@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterId } from '../../api/core/cluster-id.js';
 import { createRuns } from '../../client/runs/runs.js';
 import type { Runs } from '../../client/runs/runs.js';
-import { diagnoseOpenRun } from '../../crd-bridge/plan/status/standstill.js';
+import { diagnoseOpenRun } from '../../crd-bridge/plan/status/stall.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import { readClusterUid } from '../../kube/cluster-id.js';
 import { loadKubeConfig } from '../../kube/config.js';

@@ -1,5 +1,5 @@
 /** The work done on the clusters of one batch. Each batch has its own deadline, measured from its start. */
-import type { SignedStatement } from '../../api/migration/voucher.js';
+import type { SignedStatement } from '../../api/migration/signed-token.js';
 import type { ArrivalTally } from './contract-steps.js';
 import type { MigrationWarning } from './contract.js';
 import { permanentFailuresOf, startStageDeadline, timeoutFailure, type StageDeadline } from './deadline.js';

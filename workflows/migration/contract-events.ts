@@ -1,7 +1,7 @@
 /** The contract between a run and the gateway, for agents that use CloudEvents (M9.1). */
 import type { AgentStage, StageFindings, StageOrder, HubRole } from '../../api/migration/messages.js';
 import type { MigrationSpec } from '../../api/migration/schema.js';
-import type { SignedStatement } from '../../api/migration/voucher.js';
+import type { SignedStatement } from '../../api/migration/signed-token.js';
 
 /** Maximum number of rounds in one epoch. Each round has its own migration ID (M9.7). */
 export const MAX_EVENT_ROUNDS = 6;

@@ -1,7 +1,7 @@
 /** The steps of a migration, one activity each (M11.3). Every step reads before it writes and is safe to repeat. */
 import type { MigrationSpec } from '../../api/migration/schema.js';
 import type { ValidationReason } from '../../api/migration/stages.js';
-import type { SignedStatement, MigrationToken } from '../../api/migration/voucher.js';
+import type { SignedStatement, MigrationToken } from '../../api/migration/signed-token.js';
 import type { MigrationWarning } from './contract.js';
 
 /** Version of the step protocol. An agent with a different major version is rejected (M8.2). */

@@ -7,7 +7,7 @@ import type {
   MigrationPhase,
   MigrationStage,
 } from '../../api/migration/stages.js';
-import type { MigrationToken } from '../../api/migration/voucher.js';
+import type { MigrationToken } from '../../api/migration/signed-token.js';
 import type { ObjectRef } from '../core/contract.js';
 
 /** Workflow types. */

@@ -4,7 +4,7 @@ import { startStageDeadline } from './deadline.js';
 import { summarizeClusterFailures } from './ledger.js';
 import type { ClusterBatchResult } from './ports.js';
 import { callGlobalStep, MIGRATION_BATCH_SIZE, runInBatches, type MigrationRunContext } from './run.js';
-import { withFreshStatement } from './young-statement.js';
+import { withFreshStatement } from './fresh-statement.js';
 
 const MIN_CREDENTIAL_MS = 24 * 3_600_000;
 

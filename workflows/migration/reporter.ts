@@ -1,6 +1,6 @@
 import { ActivityFailure, condition, log } from '@temporalio/workflow';
 import { MIGRATION } from '../../api/migration/names.js';
-import type { MigrationRun } from '../../api/migration/voucher.js';
+import type { MigrationRun } from '../../api/migration/signed-token.js';
 import { bridgeActivities } from '../core/bridge-activities.js';
 import type { MirrorEnvelope } from '../core/contract.js';
 import type { MigrationUpdate } from './contract.js';

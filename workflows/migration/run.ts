@@ -1,4 +1,4 @@
-import { forEachConcurrently } from '../core/lanes.js';
+import { forEachConcurrently } from '../core/concurrency.js';
 import type { MigrationInput } from './contract.js';
 import type { StageDeadline } from './deadline.js';
 import { createMigrationLedger, type MigrationLedger } from './ledger.js';

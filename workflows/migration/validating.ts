@@ -1,11 +1,11 @@
 import { formatFirstFive, VALIDATION_REASONS, type MigrationFailure } from '../../api/migration/stages.js';
-import type { SignedStatement } from '../../api/migration/voucher.js';
+import type { SignedStatement } from '../../api/migration/signed-token.js';
 import { HUB_PROTOCOL_VERSION, type ValidationObjection } from './contract-steps.js';
 import { startStageDeadline, type StageDeadline } from './deadline.js';
 import { summarizeClusterFailures, type MigrationLedger } from './ledger.js';
 import type { StepCallResult, StepCall } from './ports.js';
 import { callGlobalStep, type MigrationRunContext } from './run.js';
-import { withFreshStatement } from './young-statement.js';
+import { withFreshStatement } from './fresh-statement.js';
 
 /** The statements that the source requires before it claims clusters. */
 interface ClaimStatements {

@@ -17,8 +17,8 @@ import {
   queuePlacementEvent,
   placementTimesFor,
   writePlacementObject,
-} from './life.js';
-import type { PlacementContext } from './life.js';
+} from './context.js';
+import type { PlacementContext } from './context.js';
 import { reportPaused } from './pause.js';
 import { RECORDED_ANNOTATIONS, atStep } from './plan.js';
 import { enterStep, archivePlan } from './planning.js';

@@ -6,8 +6,8 @@ import {
   queuePlacementEvent,
   placementTimesFor,
   writePlacementObject,
-} from './life.js';
-import type { PlacementContext } from './life.js';
+} from './context.js';
+import type { PlacementContext } from './context.js';
 import type { PlacementState, WrittenDecision, WrittenVrg } from './state.js';
 
 /** An object that must be rewritten. */

@@ -2,8 +2,8 @@
 import { clusterForRole } from './checks.js';
 import type { PlacementTimes } from './contract.js';
 import { awaitsProtection, type ObserveTask } from './contract-activities.js';
-import { placementTimesFor } from './life.js';
-import type { PlacementContext } from './life.js';
+import { placementTimesFor } from './context.js';
+import type { PlacementContext } from './context.js';
 import { stepNameOf } from './plan.js';
 
 /**

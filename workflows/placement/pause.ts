@@ -1,7 +1,13 @@
 /** The behavior of a placement whose adoption is paused (P13.4). */
 import { clusterAnswerOf, hasFinalSyncFlag, isSecondaryProven } from './facts.js';
-import { clearWait, applyObservation, recordWait, mirrorPlacementStatus, placementTimesFor } from './life.js';
-import type { PlacementContext } from './life.js';
+import {
+  clearWait,
+  applyObservation,
+  recordWait,
+  mirrorPlacementStatus,
+  placementTimesFor,
+} from './context.js';
+import type { PlacementContext } from './context.js';
 import { expectedTokensOf } from './plan.js';
 import { beginPlan, archivePlan, beginPlanInPlace } from './planning.js';
 import { checkRequestGate, findSourceCluster, placementIntentOf } from './requests.js';

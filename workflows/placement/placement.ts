@@ -37,15 +37,15 @@ import {
   mirrorPlacementStatus,
   queuePlacementEvent,
   reportAndWait,
-} from './life.js';
-import type { PlacementEffects, PlacementContext } from './life.js';
-import { reconcilePlacement } from './look-after.js';
+} from './context.js';
+import type { PlacementEffects, PlacementContext } from './context.js';
+import { reconcilePlacement } from './reconcile.js';
 import { buildPlacementProgress } from './progress.js';
 import { startPlacementReporter, type PlacementReporter } from './reporter.js';
 import { initialPlacementState } from './state.js';
 import type { PlacementState } from './state.js';
 import { upgradePlacementMessages } from './upgrade-messages.js';
-import { validatePlacementManualRequest } from './words.js';
+import { validatePlacementManualRequest } from './manual-requests.js';
 
 /** The state that one workflow run passes to the next. */
 export interface PlacementCarried {

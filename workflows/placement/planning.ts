@@ -6,8 +6,8 @@ import {
   mirrorPlacementStatus,
   queuePlacementEvent,
   writePlacementObject,
-} from './life.js';
-import type { PlacementContext } from './life.js';
+} from './context.js';
+import type { PlacementContext } from './context.js';
 import { conflictRowOf } from './conflicts.js';
 import { vrgWorkOf } from './facts.js';
 import { RECORDED_ANNOTATIONS, atStep, knownDecision, stepNameOf } from './plan.js';

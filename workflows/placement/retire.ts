@@ -9,9 +9,9 @@ import {
   queuePlacementEvent,
   reportAndWait,
   writePlacementObject,
-} from './life.js';
-import type { PlacementContext } from './life.js';
-import { handlePlacementManualRequest } from './words.js';
+} from './context.js';
+import type { PlacementContext } from './context.js';
+import { handlePlacementManualRequest } from './manual-requests.js';
 
 /** The steps of a deletion, in order. docs/reference/placement-steps.md is generated from this table. */
 export const DELETE_STEPS = {

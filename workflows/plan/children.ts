@@ -13,8 +13,8 @@ import type { StageStatus } from '../../api/plan/types.js';
 import { cancelSignal } from '../core/cancel.js';
 import type { CancelRecord, CancelRequest, MirrorPace } from '../core/contract.js';
 import type { Resolution, StageResult, StageRollbackInput, StageRunInput } from './contract.js';
-import { retryUntilPreResetStageEnds } from './earlier-stages.js';
-import { settleUnfinishedWork } from './left-behind.js';
+import { retryUntilPreResetStageEnds } from './pre-reset-stages.js';
+import { settleUnfinishedWork } from './unfinished-work.js';
 import { abortSignal, retrySignal, skipSignal } from './pause.js';
 import type { RunContext } from './run-context.js';
 

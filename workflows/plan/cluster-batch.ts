@@ -8,7 +8,7 @@ import { CancellationScope } from '@temporalio/workflow';
 import { MAX_ACTIONS } from '../../api/plan/snapshot/parts.js';
 import type { ActionInput } from '../../api/plan/snapshot/run.js';
 import type { ActionStatus, ClusterActionStatus } from '../../api/plan/types.js';
-import { forEachConcurrently } from '../core/lanes.js';
+import { forEachConcurrently } from '../core/concurrency.js';
 import { markSkipped } from '../core/outcome.js';
 import type { Cause } from '../core/outcome.js';
 import { executeAction } from './action.js';
@@ -26,7 +26,7 @@ import type { ActionOutcome, ActionTask } from './contract-tasks.js';
 import { helperActivities } from './options.js';
 import { failedOnItsOwn } from './outcome.js';
 import { prepareEffect } from './preparation.js';
-import type { SealStore } from './vouchers.js';
+import type { SealStore } from './seal-store.js';
 
 export interface BatchAction {
   input: ActionInput;

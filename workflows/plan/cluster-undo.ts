@@ -2,7 +2,7 @@ import { CancellationScope } from '@temporalio/workflow';
 import type { ActionAddress, ActionInput } from '../../api/plan/snapshot/run.js';
 import type { ActionStatus } from '../../api/plan/types.js';
 import { buildClusterUndoRecord } from '../../api/plan/undo/trace.js';
-import { forEachConcurrently } from '../core/lanes.js';
+import { forEachConcurrently } from '../core/concurrency.js';
 import { markSkipped } from '../core/outcome.js';
 import { executeAction } from './action.js';
 import { applyInCluster, beginInCluster, concludeClusters, mayHaveEffect } from './cluster-outcome.js';

@@ -8,14 +8,14 @@ import type { RunInput, RunResult } from './contract.js';
 import type { BridgeActivities } from './contract-bridge.js';
 import { buildRunEnvelope } from './contract-updates.js';
 import type { FinishUpdate } from './contract-updates.js';
-import { cancelPreResetStages } from './earlier-stages.js';
+import { cancelPreResetStages } from './pre-reset-stages.js';
 import { openRun } from './open-run.js';
 import type { OpenRun } from './open-run.js';
 import { checkRunOrigin } from './origin.js';
 import type { RunContext, RunConclusion } from './run-context.js';
 import { runStages, stopsPlan } from './stage-scheduler.js';
 import { revert, rollBack } from './undoing.js';
-import { concludeRun } from './verdict.js';
+import { concludeRun } from './run-conclusion.js';
 
 /**
  * Executes or reverts a plan. It starts each stage as a child workflow when its dependencies allow, and ends with one

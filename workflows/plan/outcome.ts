@@ -2,7 +2,7 @@
 import { isTerminalItem } from '../../api/core/phase.js';
 import { formatElapsed, progressOf } from '../../api/plan/progress.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
-import type { ScheduleDecision } from '../core/lanes.js';
+import type { ScheduleDecision } from '../core/concurrency.js';
 import { now, markSkipped, writeOutcome } from '../core/outcome.js';
 import type { Cause, ItemStatus } from '../core/outcome.js';
 import type { ActionOutcome } from './contract-tasks.js';

@@ -1,6 +1,6 @@
 import type { ActionInput } from '../../api/plan/snapshot/run.js';
 import type { ActionOutputs } from '../../api/plan/types.js';
-import type { RefreshSignals } from '../core/nudges.js';
+import type { RefreshSignals } from '../core/refresh-signals.js';
 import type { Approvals } from './approvals.js';
 import type { RunBounds } from './contract.js';
 import type { ActionTask } from './contract-tasks.js';

@@ -2,7 +2,7 @@ import { defineQuery, setHandler, workflowInfo } from '@temporalio/workflow';
 import { QUERIES, settlementWorkflowId } from './contract.js';
 import type { SettlementInput } from './contract.js';
 import type { SettledAction } from './contract-updates.js';
-import { settleUnfinishedWork } from './left-behind.js';
+import { settleUnfinishedWork } from './unfinished-work.js';
 import { listenForMessages } from './notes.js';
 import { notSealedFailure } from './origin.js';
 

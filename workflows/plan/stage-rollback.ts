@@ -3,8 +3,8 @@ import type { UndoStep } from '../../api/plan/snapshot/run.js';
 import type { ActionStatus, StageStatus } from '../../api/plan/types.js';
 import { resolveStepViews } from '../../api/plan/undo/shared-views.js';
 import { listenForCancel } from '../core/cancel.js';
-import { listenForRefresh } from '../core/nudges.js';
-import type { RefreshSignals } from '../core/nudges.js';
+import { listenForRefresh } from '../core/refresh-signals.js';
+import type { RefreshSignals } from '../core/refresh-signals.js';
 import { now, markSkipped } from '../core/outcome.js';
 import type { Cause } from '../core/outcome.js';
 import { trackStageChanges } from './changes.js';
@@ -19,8 +19,8 @@ import { startRunMirror } from './run-mirror.js';
 import type { RunMirror } from './run-mirror.js';
 import { buildStageResult } from './stage-result.js';
 import { undoStep } from './undo-step.js';
-import { createSealStore } from './vouchers.js';
-import type { SealStore } from './vouchers.js';
+import { createSealStore } from './seal-store.js';
+import type { SealStore } from './seal-store.js';
 
 interface RollbackContext {
   input: StageRollbackInput;

@@ -5,7 +5,7 @@ import { countExtraClusterActions, countActions, MAX_ACTIONS } from '../../api/p
 import type { StageInput } from '../../api/plan/snapshot/run.js';
 import { buildStageViews } from '../../api/plan/snapshot/views.js';
 import type { StageStatus } from '../../api/plan/types.js';
-import { runWhenReady } from '../core/lanes.js';
+import { runWhenReady } from '../core/concurrency.js';
 import { now } from '../core/outcome.js';
 import { stageWorkflowId, WORKFLOW_TYPES } from './contract.js';
 import type { RunInput } from './contract.js';

@@ -1,7 +1,7 @@
 import type { CancellationScope } from '@temporalio/workflow';
 import { countExtraClusterActions } from '../../api/plan/snapshot/parts.js';
 import type { StageStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
-import type { RefreshSignals } from '../core/nudges.js';
+import type { RefreshSignals } from '../core/refresh-signals.js';
 import type { Cause } from '../core/outcome.js';
 import type { Approvals } from './approvals.js';
 import type { StageChanges } from './changes.js';
@@ -10,7 +10,7 @@ import { closeWorkflow, skipWorkflow } from './outcome.js';
 import type { Pauses } from './pause.js';
 import type { RunMirror } from './run-mirror.js';
 import { RUN_CANCELLED } from './stage-outcome.js';
-import type { SealStore } from './vouchers.js';
+import type { SealStore } from './seal-store.js';
 import { runActions } from './workflow-runner.js';
 
 const SIBLING_FAILED: Cause = {

@@ -2,8 +2,8 @@ import { CancellationScope } from '@temporalio/workflow';
 import { pendingStage } from '../../api/plan/progress.js';
 import { listenForCancel } from '../core/cancel.js';
 import type { Cancellation } from '../core/cancel.js';
-import { forEachConcurrently } from '../core/lanes.js';
-import { listenForRefresh } from '../core/nudges.js';
+import { forEachConcurrently } from '../core/concurrency.js';
+import { listenForRefresh } from '../core/refresh-signals.js';
 import { now, markSkipped } from '../core/outcome.js';
 import { createApprovals } from './approvals.js';
 import { trackStageChanges } from './changes.js';
@@ -19,7 +19,7 @@ import { closeStage, wasStageInterrupted } from './stage-outcome.js';
 import { buildStageResult } from './stage-result.js';
 import { runWorkflow } from './stage-workflow.js';
 import type { StageContext } from './stage-workflow.js';
-import { createSealStore } from './vouchers.js';
+import { createSealStore } from './seal-store.js';
 
 /**
  * Runs one stage: it runs the workflows sequentially or in parallel, applies the failure policy and mirrors the stage's

@@ -7,8 +7,8 @@ import { undoInClusters } from './cluster-undo.js';
 import type { StageRollbackInput } from './contract.js';
 import type { ActionOutcome, ActionTask, TaskSeals } from './contract-tasks.js';
 import type { SeriesSetup } from './series.js';
-import { createSealStore } from './vouchers.js';
-import type { SealStore } from './vouchers.js';
+import { createSealStore } from './seal-store.js';
+import type { SealStore } from './seal-store.js';
 
 /** How an undo step reports progress and receives refresh signals. */
 export interface UndoStepContext extends Pick<SeriesSetup, 'refreshes' | 'report'> {

@@ -5,8 +5,8 @@ import { progressOf } from '../../api/plan/progress.js';
 import type { ActionInput, WorkflowInput } from '../../api/plan/snapshot/run.js';
 import { readsAnyAction, buildForwardViews } from '../../api/plan/snapshot/views.js';
 import type { ActionStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
-import { runWhenReady } from '../core/lanes.js';
-import type { RefreshSignals } from '../core/nudges.js';
+import { runWhenReady } from '../core/concurrency.js';
+import type { RefreshSignals } from '../core/refresh-signals.js';
 import { now, markSkipped } from '../core/outcome.js';
 import type { Cause } from '../core/outcome.js';
 import { executeAction, actionTaskFields } from './action.js';
@@ -15,7 +15,7 @@ import { runClusterBatch } from './cluster-batch.js';
 import type { RunBounds, RunIdentity } from './contract.js';
 import type { ActionOutcome, ActionTask } from './contract-tasks.js';
 import { applyOutcome, failedOnItsOwn, checkDependencies, isIntentionalSkip } from './outcome.js';
-import type { SealStore } from './vouchers.js';
+import type { SealStore } from './seal-store.js';
 
 /** The context for running one of a stage's workflows. */
 export interface WorkflowRunner {

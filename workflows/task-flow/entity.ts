@@ -19,7 +19,7 @@ import { isObject } from '../../api/core/json.js';
 import { ENTITY_SIGNALS } from '../core/contract-entity.js';
 import type { EntityEnd, EntityInput } from '../core/contract-entity.js';
 import { truncateSummary } from '../core/text.js';
-import { buildFlowCall, takeDueCalls } from './agenda.js';
+import { buildFlowCall, takeDueCalls } from './scheduling.js';
 import { bridgeQueue, FLOW_SIGNALS, READ_TIMEOUT_MS, STATE_QUERY, waitsQueue } from './contract.js';
 import type { FlowCall, FlowReply, FlowRequest } from './contract.js';
 import { applyFlowReply } from './replies.js';

@@ -9,8 +9,8 @@ import {
   holdFlow,
   moveToStatus,
 } from './progress.js';
-import { DELAY_POLICIES, delayNextCall } from './rests.js';
-import type { EndedCall } from './rests.js';
+import { DELAY_POLICIES, delayNextCall } from './delays.js';
+import type { EndedCall } from './delays.js';
 import { queueFlowEvent, isWorkSlot, runningStrands, slotOf } from './state.js';
 import type { FlowRun, FlowState, CallSlot, Strand } from './state.js';
 import { clearNotes, findRescueRejection, applyRescue, applyGeneration, applyStanding } from './steering.js';

@@ -8,7 +8,7 @@ import {
 import { hostActivities, recordActivities } from './activities.js';
 import type { TfOperationInput, WaitingReason } from './contract.js';
 import type { OperationEndUpdate, OperationUpdate, WatchTask } from './contract-activities.js';
-import type { OperationReporter } from './operation-teller.js';
+import type { OperationReporter } from './operation-reporter.js';
 
 /** The result of watching an operation. */
 export type OperationWatchResult =

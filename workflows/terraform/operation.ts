@@ -4,8 +4,8 @@ import { startActivities, startQueue } from './activities.js';
 import type { TfOperationInput } from './contract.js';
 import type { OperationEndUpdate, TfRefusedAnswer } from './contract-activities.js';
 import { checkOperationOrigin } from './origin.js';
-import { createOperationReporter } from './operation-teller.js';
-import type { OperationReporter } from './operation-teller.js';
+import { createOperationReporter } from './operation-reporter.js';
+import type { OperationReporter } from './operation-reporter.js';
 import { watchOperationOnHost } from './operation-watch.js';
 
 /** The longest wait at one full host. Waits start short, because another host may have capacity. */

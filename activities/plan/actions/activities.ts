@@ -20,9 +20,9 @@ import { createPolicyCache } from '../attempt/policies.js';
 import type { AttemptDeps } from '../attempt/prepare.js';
 import { createSnapshotStore } from '../attempt/snapshots.js';
 import { createTargetConnector } from '../attempt/target.js';
-import { verifyApprovalAnswer } from '../attempt/vouch.js';
+import { verifyApprovalAnswer } from '../attempt/verify-answer.js';
 import { createPriorStore } from '../objects/prior-store.js';
-import { createTaskVerifier } from '../attempt/vouching.js';
+import { createTaskVerifier } from '../attempt/task-verifier.js';
 
 /** There may be a thousand waits, and each heartbeat costs about 3 ms of CPU. */
 const WAIT_HEARTBEAT_MS = 10_000;

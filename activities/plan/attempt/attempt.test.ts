@@ -17,8 +17,8 @@ import type { SnapshotStore } from './snapshots.js';
 import { createHeartbeats } from '../../core/heartbeats.js';
 import { NO_PRIOR_STORE } from '../objects/prior-store.js';
 import { createTargetConnector } from './target.js';
-import { createRandomKeySealer } from '../../core/testing/own-sealer.js';
-import { createTaskVerifier } from './vouching.js';
+import { createRandomKeySealer } from '../../core/testing/random-key-sealer.js';
+import { createTaskVerifier } from './task-verifier.js';
 
 const impersonated: Impersonation[] = [];
 const notes: AttemptNote[] = [];

@@ -16,11 +16,11 @@ import type { AbortReason } from '../../core/abort.js';
 import type { Attempt, AttemptResult, Handler } from './handler.js';
 import { dispatchToHandler, exceptionToResult, prepareAttempt } from './prepare.js';
 import type { AttemptDeps, InheritedAttemptState } from './prepare.js';
-import { startAttemptMonitor } from '../../core/pulse.js';
-import type { AttemptMonitor } from '../../core/pulse.js';
+import { startAttemptMonitor } from '../../core/attempt-monitor.js';
+import type { AttemptMonitor } from '../../core/attempt-monitor.js';
 import { truncateAttemptMessage, resumeAttemptSeries, createRetryFailure } from './series.js';
 import type { AttemptSeries } from './series.js';
-import { SealNotYetVerified, retryVerificationLater } from './vouching.js';
+import { SealNotYetVerified, retryVerificationLater } from './task-verifier.js';
 
 /** Timeout for one capture or settle attempt. Temporal's own timeout is one minute. */
 export const HELPER_TIMEOUT_MS = 45_000;

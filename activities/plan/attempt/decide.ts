@@ -6,7 +6,7 @@ import type { ActionTask, StepDecision } from '../../../workflows/plan/contract-
 import { checkActionWhen, readAction } from './prepare.js';
 import type { AttemptDeps } from './prepare.js';
 import { SnapshotError } from './snapshots.js';
-import { SealRejected, SealNotYetVerified, retryVerificationLater } from './vouching.js';
+import { SealRejected, SealNotYetVerified, retryVerificationLater } from './task-verifier.js';
 
 /**
  * Prepares a step that workflow code executes itself: evaluates `when` and renders the step's placeholders.

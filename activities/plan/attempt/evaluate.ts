@@ -5,7 +5,7 @@ import type { WhenScope } from '../../../api/plan/when/when.js';
 import type { AttemptDeps } from './prepare.js';
 import { SnapshotError } from './snapshots.js';
 import type { SnapshotStore } from './snapshots.js';
-import { SealRejected, SealNotYetVerified, retryVerificationLater } from './vouching.js';
+import { SealRejected, SealNotYetVerified, retryVerificationLater } from './task-verifier.js';
 import type { EvaluateOutcome, EvaluateTask } from '../../../workflows/plan/contract-tasks.js';
 
 /**

@@ -21,7 +21,7 @@ import type { ConfirmIdentity } from '../../core/identity.js';
 import type { Heartbeats } from '../../core/heartbeats.js';
 import { fromKubeError } from '../../core/kube-errors.js';
 import type { NoteSender } from './notes.js';
-import type { AttemptMonitor } from '../../core/pulse.js';
+import type { AttemptMonitor } from '../../core/attempt-monitor.js';
 import type { TargetConnector } from './target.js';
 import { withPolicyGuard } from './policies.js';
 import type { PolicyCache } from './policies.js';
@@ -29,8 +29,8 @@ import { truncateAttemptMessage } from './series.js';
 import { SnapshotError } from './snapshots.js';
 import type { SnapshotStore } from './snapshots.js';
 import type { PriorStore } from '../objects/prior.js';
-import { SealRejected } from './vouching.js';
-import type { TaskVerifier } from './vouching.js';
+import { SealRejected } from './task-verifier.js';
+import type { TaskVerifier } from './task-verifier.js';
 
 /** Dependencies shared by all attempts. */
 export interface AttemptDeps {

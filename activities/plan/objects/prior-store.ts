@@ -23,7 +23,7 @@ import {
 } from './prior-secret.js';
 import type { StoredPriorPart, PriorOwner, PriorSecret } from './prior-secret.js';
 import type { AfterDocument, PriorDocument, PriorProblem, PriorState, PriorStore } from './prior.js';
-import { SealNotYetVerified } from '../attempt/vouching.js';
+import { SealNotYetVerified } from '../attempt/task-verifier.js';
 
 /** `kube` uses the controller's identity in the execution's cluster. */
 interface StoreDeps {

@@ -9,7 +9,7 @@ import { createEgressPolicy } from '../../core/egress.js';
 import type { Attempt } from '../attempt/handler.js';
 import { createHttpHandler } from '../actions/http/http.js';
 import { createNotifyHandler } from '../actions/notify/notify.js';
-import { listOwnEndpoints } from '../../core/own-places.js';
+import { listOwnEndpoints } from '../../core/own-endpoints.js';
 import { preflight } from './preflight.js';
 import { NO_PRIOR_STORE } from '../objects/prior-store.js';
 

@@ -27,15 +27,15 @@ import type { Finding } from '../../core/finding.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import type { Attempt, Handler } from '../attempt/handler.js';
 import { fromKubeError } from '../../core/kube-errors.js';
-import { preflightWorkspace } from './look-at-workspace.js';
+import { preflightWorkspace } from './preflight-workspace.js';
 import { createPredictedEffects, dryRunActionWrites, warnIfNoFieldValidation } from './preflight-writes.js';
 import type { PredictedEffects } from './preflight-writes.js';
 import { createTargetConnector } from '../attempt/target.js';
 import { NO_PRIOR_STORE } from '../objects/prior-store.js';
 
 export type { Finding } from '../../core/finding.js';
-export { listOwnEndpoints } from '../../core/own-places.js';
-export { parseEndpoint } from '../../core/places.js';
+export { listOwnEndpoints } from '../../core/own-endpoints.js';
+export { parseEndpoint } from '../../core/endpoints.js';
 export { createPolicyCache } from '../attempt/policies.js';
 
 export interface PreflightOptions {

@@ -14,7 +14,7 @@ import { readAccountSecret, type AccountSecretResult, type SecretAccess } from '
 import type { TaskDeps } from '../tasks/send.js';
 import { buildEventFacts, buildWebhookBody, type EventFacts } from './event-facts.js';
 import { buildLarkBody } from './lark-card.js';
-import { validateNotificationEvent } from './plausible.js';
+import { validateNotificationEvent } from './validate-event.js';
 
 type Delivery = Parameters<TfMainActivities['tfDeliver']>[0];
 type Redactor = ReturnType<typeof createSecretRedactor>;

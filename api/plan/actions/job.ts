@@ -8,7 +8,7 @@ import { renderString, renderValue } from '../template/render.js';
 import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { checkName } from '../validate/names.js';
 import { isSample, renderSample, collectStrings, tryRenderSample } from '../validate/sample.js';
-import { checkStringMaps } from '../validate/text-maps.js';
+import { checkStringMaps } from '../validate/string-maps.js';
 import type { ActionDescriptor, FieldPolicyResult, WrittenObject } from './descriptor.js';
 
 const jobActionSchema = z

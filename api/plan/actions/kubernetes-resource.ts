@@ -18,7 +18,7 @@ import {
   tryRenderSample,
   withoutBlanks,
 } from '../validate/sample.js';
-import { checkStringMaps } from '../validate/text-maps.js';
+import { checkStringMaps } from '../validate/string-maps.js';
 import type { ActionDescriptor, FieldPolicyResult, WrittenObject } from './descriptor.js';
 
 const OPERATIONS = ['Create', 'Apply', 'Patch', 'Replace', 'Delete'] as const;

@@ -3,7 +3,7 @@ import { blockOf, rollbackOf } from '../actions/action-defaults.js';
 import type { WrittenObject } from '../actions/descriptor.js';
 import { findDescriptor } from '../actions/table.js';
 import { isObject } from '../../core/json.js';
-import { findSimilarNames } from '../../core/near.js';
+import { findSimilarNames } from '../../core/similar-names.js';
 import type { Problem } from '../../core/problem.js';
 import { findShapeMismatches } from '../../core/shape.js';
 import type { ShapeLookup, ShapeMismatch } from '../../core/shape.js';

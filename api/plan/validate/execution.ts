@@ -5,7 +5,7 @@ import { executionSpecSchema } from '../schema/execution.js';
 import type { DRPlanExecutionSpec } from '../types.js';
 import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { checkName, checkReferable } from './names.js';
-import { validateSpecLeniently } from './readable.js';
+import { validateSpecLeniently } from './lenient-spec.js';
 
 /**
  * The maximum start deadline of a new execution: seven days. With a longer one, an execution stored in Git could start

@@ -27,8 +27,8 @@ import { checkReferable, checkUnique } from './names.js';
 import { checkNesting } from './nesting.js';
 import type { PlanLookup } from './nesting.js';
 import { checkReachable } from './reachable.js';
-import { validateSpecLeniently } from './readable.js';
-import type { LenientSpecSchema } from './readable.js';
+import { validateSpecLeniently } from './lenient-spec.js';
+import type { LenientSpecSchema } from './lenient-spec.js';
 import { checkRenderedNames } from './rendered-names.js';
 import { validateWorkflow } from './workflow.js';
 

@@ -13,8 +13,8 @@ import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { checkDependencies } from './graph.js';
 import { checkReferable, checkUnique } from './names.js';
 import { checkOutputFields } from './outputs.js';
-import { validateSpecLeniently } from './readable.js';
-import type { LenientSpecSchema } from './readable.js';
+import { validateSpecLeniently } from './lenient-spec.js';
+import type { LenientSpecSchema } from './lenient-spec.js';
 import { checkUnused } from './unused.js';
 
 export interface WorkflowCheckOptions {

@@ -1,7 +1,7 @@
 import type { DataConverter } from '@temporalio/common';
 import { errorMessage } from '../../../api/core/errors.js';
 import type { KubeClient } from '../../../kube/client.js';
-import type { KeySource } from '../../../runtime/encryption/key-ring.js';
+import type { KeySource } from '../../../runtime/encryption/keyring.js';
 import { CliError } from './cli-error.js';
 import type { CommandContext } from './context.js';
 

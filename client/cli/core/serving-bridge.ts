@@ -1,7 +1,7 @@
 /** Detects a running bridge wherever it runs. A bridge outside the cluster has no Deployment that could be deleted. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { API_VERSION, GROUP } from '../../../api/core/group.js';
-import { CLAIM_CONFIG_MAP } from '../../../kube/claim-words.js';
+import { CLAIM_CONFIG_MAP } from '../../../kube/claim-tokens.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import { parseWebhookCallFailure } from './failure.js';

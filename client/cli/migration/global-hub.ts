@@ -9,7 +9,7 @@ import { isKindMissing } from '../../../components/migration/shared/step-errors.
 import {
   readMigrationTokenKeys,
   type MigrationTokenKeys,
-} from '../../../components/migration/shared/voucher-keys.js';
+} from '../../../components/migration/shared/token-keys.js';
 import { systemNamespace } from '../../../local/system-namespace.js';
 import { CliError } from '../core/cli-error.js';
 import type { Cluster } from '../core/cluster.js';

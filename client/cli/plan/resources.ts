@@ -7,7 +7,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import type { ObjectKey } from '../../../kube/object.js';
 import { CliError } from '../core/cli-error.js';
 import { collectListPages } from '../core/list-all.js';
-import { findSimilarNames } from '../../../api/core/near.js';
+import { findSimilarNames } from '../../../api/core/similar-names.js';
 
 /** Maps a kind name to its object type. */
 export interface ObjectOf {

@@ -1,6 +1,6 @@
 /** Discovers the kinds that have flows from their CRDs, so that the CLI works with any operator. */
 import type { FlowObject } from '../../../api/task-flow/kind.js';
-import { KIT_LABEL } from '../../../api/task-flow/marks.js';
+import { KIT_LABEL } from '../../../api/task-flow/annotations.js';
 import type { KubeMeta, ObjectKey } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
 import { CliError, usageError } from '../core/cli-error.js';

@@ -1,6 +1,6 @@
 /** Looks up objects of the Terraform kinds for CLI commands. */
 import { matchesKindName } from '../../../api/core/kind-descriptor.js';
-import { findSimilarNames } from '../../../api/core/near.js';
+import { findSimilarNames } from '../../../api/core/similar-names.js';
 import { TERRAFORM_KIND_NAMES } from '../../../api/terraform/kind-names.js';
 import type { NotificationTarget } from '../../../api/terraform/schema/notification-target.js';
 import type { RunTask } from '../../../api/terraform/schema/run-task.js';

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { addExamples, type CommandRunner } from '../core/commands/shared.js';
 import { addTfAdopt } from './commands/adopt.js';
-import { addTfReview } from './commands/answer.js';
-import { addTfTriggersAndDeliveries } from './commands/around.js';
+import { addTfReview } from './commands/review.js';
+import { addTfTriggersAndDeliveries } from './commands/triggers.js';
 import { addTfDescribe } from './commands/describe.js';
 import { addTfEnv } from './commands/env.js';
 import { addTfGet } from './commands/get.js';

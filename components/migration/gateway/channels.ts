@@ -6,7 +6,7 @@ import { PeerUnavailableError, SendRejectedError, type EventChannel } from '../s
 import { httpConfigSchema, openHttpChannel } from '../shared/events/http-channel.js';
 import { kafkaConfigSchema, openKafkaChannel } from '../shared/events/kafka-channel.js';
 import { readTransportConfig } from '../shared/events/settings.js';
-import type { RemoteComponent } from '../shared/satellite.js';
+import type { RemoteComponent } from '../shared/remote-component.js';
 import type { GatewayConfig } from './config.js';
 
 /** The gateway's transports. */

@@ -1,7 +1,7 @@
 /** The gateway sends the orders of runs as CloudEvents, and converts agent reports into signals (M9.1). */
 import { Client } from '@temporalio/client';
 import { Counter } from 'prom-client';
-import { verifyMigrationToken, MigrationRejectedError } from '../../../api/migration/voucher.js';
+import { verifyMigrationToken, MigrationRejectedError } from '../../../api/migration/signed-token.js';
 import { createWorkflows } from '../../../client/runs/workflows.js';
 import { loadKubeConfig } from '../../../kube/config.js';
 import { createKubeClient } from '../../../kube/kubeconfig-client.js';
@@ -10,8 +10,8 @@ import { createStepErrorClassifier } from '../shared/step-errors.js';
 import { SendRejectedError } from '../shared/events/channel.js';
 import { readPublicKeys } from '../shared/options.js';
 import { runComponent, type ComponentContext } from '../../../runtime/run-program.js';
-import { startRemoteComponent } from '../shared/satellite.js';
-import { connectRemoteComponent, serveActivities } from '../shared/satellite-worker.js';
+import { startRemoteComponent } from '../shared/remote-component.js';
+import { connectRemoteComponent, serveActivities } from '../shared/remote-worker.js';
 import { createStepActivity } from '../shared/step-activity.js';
 import { HUB_REPORT, type SendEventInput } from '../../../workflows/migration/contract-events.js';
 import type { MigrationTask } from '../../../workflows/migration/contract-steps.js';

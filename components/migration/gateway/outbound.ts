@@ -7,7 +7,7 @@ import {
   MigrationRejectedError,
   digestMigrationSpec,
   type MigrationRun,
-} from '../../../api/migration/voucher.js';
+} from '../../../api/migration/signed-token.js';
 import type { SendEventInput } from '../../../workflows/migration/contract-events.js';
 import { listLiveMigrationRuns, migrationIdsByRound, type GlobalHubReader } from './live-runs.js';
 

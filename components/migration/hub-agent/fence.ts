@@ -5,7 +5,7 @@
 import { isObject, parseJson } from '../../../api/core/json.js';
 import { ownerMigrationUid, type ManagedCluster } from '../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS, MIGRATION_MARK } from '../../../api/migration/names.js';
-import { MigrationRejectedError } from '../../../api/migration/voucher.js';
+import { MigrationRejectedError } from '../../../api/migration/signed-token.js';
 import { withHubAnnotations, readManagedCluster, type HubStepContext } from './hub.js';
 
 /**

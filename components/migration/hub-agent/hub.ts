@@ -6,7 +6,7 @@ import {
   type ManagedCluster,
   type ManifestWork,
 } from '../../../api/migration/hub-kinds.js';
-import type { MigrationRun } from '../../../api/migration/voucher.js';
+import type { MigrationRun } from '../../../api/migration/signed-token.js';
 import type { KubeClient, ListOptions } from '../../../kube/client.js';
 import { listPages } from '../../../kube/pages.js';
 import { isKindMissing, type StepErrorClassifier } from '../shared/step-errors.js';

@@ -2,7 +2,7 @@
 import { loadKubeConfig } from '../../../kube/config.js';
 import { createKubeClient } from '../../../kube/kubeconfig-client.js';
 import { runComponent, type ComponentContext } from '../../../runtime/run-program.js';
-import { startRemoteComponent } from '../shared/satellite.js';
+import { startRemoteComponent } from '../shared/remote-component.js';
 import { HUB_AGENT, type HubAgentConfig } from './config.js';
 import { openAgentHub } from './open-hub.js';
 import { serveTemporalTasks } from './serve-tasks.js';

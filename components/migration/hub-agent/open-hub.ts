@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 import { SEED_BYTES } from '../../../api/core/signature.js';
 import { deriveHubIdentity, encryptForHub, type HubIdentity } from '../../../api/migration/hub-key.js';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
-import { MigrationRejectedError } from '../../../api/migration/voucher.js';
+import { MigrationRejectedError } from '../../../api/migration/signed-token.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { ownNamespace } from '../../../kube/own-namespace.js';
 import { createStepErrorClassifier } from '../shared/step-errors.js';

@@ -1,7 +1,7 @@
 import { GROUP } from '../../../api/core/group.js';
 import { ownerMigrationUid, type HubObject } from '../../../api/migration/hub-kinds.js';
 import { MIGRATION_MARK } from '../../../api/migration/names.js';
-import { MigrationRejectedError } from '../../../api/migration/voucher.js';
+import { MigrationRejectedError } from '../../../api/migration/signed-token.js';
 import { keyOf } from '../../../kube/client.js';
 import { describeKey } from '../../../kube/object.js';
 import { withHubAnnotations, type HubStepContext } from './hub.js';

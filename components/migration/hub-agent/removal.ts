@@ -5,7 +5,7 @@ import {
   type HubObject,
   type ManagedCluster,
 } from '../../../api/migration/hub-kinds.js';
-import { MigrationRejectedError } from '../../../api/migration/voucher.js';
+import { MigrationRejectedError } from '../../../api/migration/signed-token.js';
 import { keyOf } from '../../../kube/client.js';
 import { checkFence } from './fence.js';
 import type { HubStepContext } from './hub.js';

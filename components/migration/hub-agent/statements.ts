@@ -4,7 +4,7 @@ import {
   verifyStatement,
   type SignedStatement,
   type StatementContents,
-} from '../../../api/migration/voucher.js';
+} from '../../../api/migration/signed-token.js';
 import type { HubTaskContext } from './hub.js';
 
 /**

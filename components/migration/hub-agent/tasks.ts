@@ -1,4 +1,4 @@
-import { verifyMigrationToken, MigrationRejectedError } from '../../../api/migration/voucher.js';
+import { verifyMigrationToken, MigrationRejectedError } from '../../../api/migration/signed-token.js';
 import type { HubStepAttempt } from '../shared/step-activity.js';
 import {
   HUB_PROTOCOL_VERSION,

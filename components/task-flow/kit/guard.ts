@@ -3,12 +3,12 @@ import { Context } from '@temporalio/activity';
 import { parseEpochAnnotation } from '../../../api/core/epoch-annotation.js';
 import type { ActivityGuard } from '../../../api/task-flow/guard.js';
 import type { FlowObject } from '../../../api/task-flow/kind.js';
-import { isAbandoned } from '../../../api/task-flow/marks.js';
+import { isAbandoned } from '../../../api/task-flow/annotations.js';
 import { TaskError } from '../../../api/task-flow/outcomes.js';
 import { createFirstRunIdResolver } from '../../../runtime/first-runs.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
-import type { OperatorDependencies } from './half.js';
+import type { OperatorDependencies } from './component.js';
 
 /**
  * Delays between reads, in milliseconds. A workflow's first call can arrive before the annotation that names it is

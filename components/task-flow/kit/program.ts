@@ -15,7 +15,7 @@ import { startOperatorBridge } from './bridge.js';
 import { describeOperatorProgram } from './config.js';
 import type { OperatorConfig } from './config.js';
 import { createActivityGuard } from './guard.js';
-import type { OperatorComponent } from './half.js';
+import type { OperatorComponent } from './component.js';
 import { startOperatorWorker } from './worker.js';
 
 const TEMPORAL_CHECK_MS = 10_000;

@@ -12,8 +12,8 @@ import { runWorkers } from '../../../runtime/run-worker.js';
 import { readBundle } from '../../../worker/bundle.js';
 import { ENTITY_SIGNALS } from '../../../workflows/core/contract-entity.js';
 import { operatorQueue, waitsQueue } from '../../../workflows/task-flow/contract.js';
-import { operatorWorkerOptions } from './half.js';
-import type { OperatorComponent, OperatorDependencies } from './half.js';
+import { operatorWorkerOptions } from './component.js';
+import type { OperatorComponent, OperatorDependencies } from './component.js';
 
 /** Starts the operator's worker, which runs the workflows, the functions of the definitions and the sweep. */
 export async function startOperatorWorker(parts: OperatorDependencies): Promise<OperatorComponent> {

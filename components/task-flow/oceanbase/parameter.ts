@@ -8,7 +8,7 @@ import {
   MAX_RETRY,
   oldestFirst,
   ownClusterWatch,
-} from './family.js';
+} from './relations.js';
 import { OBParameter } from './kinds/cluster.js';
 
 const { task, flow } = builders(OBParameter);

@@ -7,7 +7,7 @@ import type { RunnerIdentity } from '../../../api/terraform/operation-terms.js';
 import type { RunnerOrder, RunnerTimes } from '../../../api/terraform/runner-order.js';
 import type { FolderPaths } from './folder.js';
 import type { Interruption } from './interruption.js';
-import type { RunnerHeartbeat } from './pulse.js';
+import type { RunnerHeartbeat } from './heartbeat.js';
 import type { ServerClient } from './server-client.js';
 
 /** The state and dependencies that all steps of a running operation share. */

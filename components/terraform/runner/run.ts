@@ -8,7 +8,7 @@ import { ServerAway } from './deliver.js';
 import { folderPaths, readRunnerOrder } from './folder.js';
 import { writeOnce } from '../shared/durable-files.js';
 import { createInterruption, interruptOnSignals } from './interruption.js';
-import { startRunnerHeartbeat } from './pulse.js';
+import { startRunnerHeartbeat } from './heartbeat.js';
 import { runOperation } from './run-operation.js';
 import { createServerClient } from './server-client.js';
 

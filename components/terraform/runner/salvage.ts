@@ -29,10 +29,10 @@ import {
 } from './folder.js';
 import { writeOnce } from '../shared/durable-files.js';
 import { createInterruption, type Interruption } from './interruption.js';
-import { inspectRunner } from './look.js';
-import { statePaths } from './make-apply.js';
+import { inspectRunner } from './inspect-runner.js';
+import { statePaths } from './apply-step.js';
 import { waitForOrphanedEngine } from './orphaned-engine.js';
-import { startRunnerHeartbeat, type RunnerHeartbeat } from './pulse.js';
+import { startRunnerHeartbeat, type RunnerHeartbeat } from './heartbeat.js';
 import { ServerRefused } from '../shared/server-requests.js';
 import type { ServerClient } from './server-client.js';
 import { readStateFile, readStateInstances, type StateFile } from './state-file.js';

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { Keyring } from '../../../runtime/encryption/key-ring.js';
+import type { Keyring } from '../../../runtime/encryption/keyring.js';
 import type { StateStore } from '../store/state-store.js';
 import type { ReviewUser } from './auth/callers.js';
 import type { ComponentAccounts, ReviewPod } from './auth/pods.js';

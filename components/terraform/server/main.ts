@@ -9,7 +9,7 @@ import { SERVER_AUDIENCE } from '../../../api/terraform/run-pin.js';
 import { authorizePaths, reviewCaller, reviewPodToken } from '../../../kube/caller.js';
 import { loadKubeConfig } from '../../../kube/config.js';
 import { createDirectoryKeySource } from '../../../runtime/encryption/key-folder.js';
-import { openKeyring, type Keyring } from '../../../runtime/encryption/key-ring.js';
+import { openKeyring, type Keyring } from '../../../runtime/encryption/keyring.js';
 import { serveHealth } from '../../../runtime/health-server.js';
 import { openProfiles } from '../../../runtime/profiles/open-profiles.js';
 import { createComponentMetrics } from '../../../runtime/program-metrics.js';

@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 import { errorMessage } from '../../../api/core/errors.js';
 import { MAX_LOG_BYTES } from '../../../api/terraform/bounds.js';
 import { LOG_STREAMS } from '../../../api/terraform/operation-terms.js';
-import type { Keyring } from '../../../runtime/encryption/key-ring.js';
+import type { Keyring } from '../../../runtime/encryption/keyring.js';
 import { StoreUnavailable, type StoreBackend } from '../store/backend.js';
 import { openFileBackend } from '../store/files/file-backend.js';
 import { openPostgresBackend } from '../store/postgres/postgres-backend.js';

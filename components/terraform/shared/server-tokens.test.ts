@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { openKeyring } from '../../../runtime/encryption/key-ring.js';
+import { openKeyring } from '../../../runtime/encryption/keyring.js';
 import { mintServerToken, verifyServerToken } from './server-tokens.js';
 
 const keys = { a: randomBytes(32).toString('base64'), b: randomBytes(32).toString('base64') };

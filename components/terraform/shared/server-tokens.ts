@@ -3,7 +3,7 @@
  * keyring. Tokens are not stored anywhere; a token is valid as long as its key is in the keyring.
  */
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto';
-import type { EncryptionKey, Keyring } from '../../../runtime/encryption/key-ring.js';
+import type { EncryptionKey, Keyring } from '../../../runtime/encryption/keyring.js';
 
 /** The purposes of tokens. A `pool`, `operation` or `task` token also names its subject. */
 export const TOKEN_PURPOSES = ['bridge', 'worker', 'pool', 'operation', 'task'] as const;

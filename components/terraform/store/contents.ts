@@ -1,7 +1,7 @@
 /** Streams content into and out of the store. */
 import { createHash, randomBytes } from 'node:crypto';
 import { StoreDamaged, type StoreBackend } from './backend.js';
-import type { StoreCipher } from './seals.js';
+import type { StoreCipher } from './cipher.js';
 import type { StoredContent } from './rows.js';
 
 export interface ContentStore {

@@ -1,6 +1,6 @@
 /** Stores records as encrypted JSON, each bound to its workspace and key. */
 import type { StoreBackend, BackendRecords } from './backend.js';
-import type { StoreCipher } from './seals.js';
+import type { StoreCipher } from './cipher.js';
 import type { WorkspaceRow } from './rows.js';
 
 /** The decrypted records of one workspace, inside a transaction. */

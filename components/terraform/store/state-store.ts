@@ -1,15 +1,15 @@
 /** The store for states, plans and operation records. Its rules are implemented once, for all backends. */
 import { EventEmitter } from 'node:events';
 import { LRUCache } from 'lru-cache';
-import { KeyringError, type Keyring } from '../../../runtime/encryption/key-ring.js';
+import { KeyringError, type Keyring } from '../../../runtime/encryption/keyring.js';
 import type { StoreBackend } from './backend.js';
 import { createContentStore, type ContentStore } from './contents.js';
 import { createTransact } from './documents.js';
-import { createWorkspaceNameIndex, type WorkspaceNameIndex } from './namesakes.js';
+import { createWorkspaceNameIndex, type WorkspaceNameIndex } from './name-index.js';
 import { createOperationStore, type OperationStore } from './operations.js';
 import { sweepStore } from './retention.js';
 import { createRunStore, type RunStore } from './runs.js';
-import { createStoreCipher } from './seals.js';
+import { createStoreCipher } from './cipher.js';
 import { createSlotStore, type SlotStore } from './slots.js';
 import { createTaskStore, type TaskStore } from './tasks.js';
 import { createVersionStore, type VersionStore } from './versions.js';

@@ -9,7 +9,7 @@ import type { ExecutionStarts } from '../start/starts.js';
 import { checkAbandoned, checkRestored } from '../start/checks.js';
 import { refOf } from '../../core/object-ref.js';
 import { executionIdentityOf, formatTemporalIdentity } from '../start/identity.js';
-import { concludeClosedRun, concludeLostRun } from '../status/ended-outside.js';
+import { concludeClosedRun, concludeLostRun } from '../status/ended-externally.js';
 import { reconcileOpenRun } from '../status/follow-run.js';
 import { setProgressing } from '../status/progressing.js';
 import type { CachedExecution, DrDeps } from '../types.js';

@@ -9,8 +9,8 @@ import { executionIdentityOf, formatTemporalIdentity } from '../start/identity.j
 import { recordEndOnPlan, clearPlanLock } from './plan-state.js';
 import type { ExecutionEnd, ExecutionIdentity } from './plan-state.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { inspectRunLeftovers } from './remains.js';
-import type { RunLeftoversDeps } from './remains.js';
+import { inspectRunLeftovers } from './run-leftovers.js';
+import type { RunLeftoversDeps } from './run-leftovers.js';
 
 /** Whether the holder of a plan lock still needs the lock. */
 export type LockHolderState =

@@ -6,7 +6,7 @@ import { inspectLockHolder, releaseFinishedHolder } from './lock-holder.js';
 import { checkPlanPhase, planBusy } from '../start/plan-checks.js';
 import { recordAbandonedOnPlan, clearPlanLock, isPlanLockHeldBy, acquirePlanLock } from './plan-state.js';
 import type { ExecutionEnd, ExecutionIdentity } from './plan-state.js';
-import { rejectStart, StartRejectedError, throwIfRejected } from '../start/refused.js';
+import { rejectStart, StartRejectedError, throwIfRejected } from '../start/start-rejected.js';
 import type { DrDeps } from '../types.js';
 
 /** Acquires and releases plan locks for executions that are about to start. */

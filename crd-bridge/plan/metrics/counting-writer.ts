@@ -1,7 +1,7 @@
 import type { Cacheable } from '../../../kube/informer.js';
 import type { StatusWriter } from '../../core/status-writer.js';
 import type { CachedExecution } from '../types.js';
-import { findCompletedItems } from './ended-between.js';
+import { findCompletedItems } from './completed-items.js';
 import type { PlanMetrics } from './plan-metrics.js';
 
 /**

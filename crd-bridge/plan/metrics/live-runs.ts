@@ -4,7 +4,7 @@ import { isActionType } from '../../../api/plan/actions/table.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import type { Informer } from '../../../kube/informer.js';
 import { findCondition } from '../../core/conditions.js';
-import { TRANSIENT_PROBLEM_REASONS } from '../../core/trouble.js';
+import { TRANSIENT_PROBLEM_REASONS } from '../../core/reconcile-problem.js';
 import { isPlanLockHeldBy } from '../lock/plan-state.js';
 import type { CachedExecution } from '../types.js';
 

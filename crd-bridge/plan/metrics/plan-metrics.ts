@@ -5,9 +5,9 @@ import { isActionType } from '../../../api/plan/actions/table.js';
 import type { DRPlan, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import type { Informer } from '../../../kube/informer.js';
 import { createHistogram } from '../../../runtime/histogram.js';
-import { createCallbackGauge } from '../../core/read-gauge.js';
+import { createCallbackGauge } from '../../core/callback-gauge.js';
 import type { CachedExecution } from '../types.js';
-import type { CompletedItems } from './ended-between.js';
+import type { CompletedItems } from './completed-items.js';
 import { countLiveExecutions, countPlans, trackLiveExecutions } from './live-runs.js';
 
 export interface PlanMetrics {

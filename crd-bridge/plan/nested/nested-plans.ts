@@ -6,7 +6,7 @@ import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
 import type { BridgeActivities, NestedState } from '../../../workflows/plan/contract-bridge.js';
 import { pollNestedExecute } from './execute.js';
-import { pollNestedUndo } from './inverse.js';
+import { pollNestedUndo } from './undo.js';
 import { createNestedObjects } from './objects.js';
 import type { NestedDeps } from './objects.js';
 import { nestedFailedState } from './outcome.js';

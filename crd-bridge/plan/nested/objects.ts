@@ -21,7 +21,7 @@ import { executionStamps } from '../start/admission-stamp.js';
 import { findPlan } from '../start/find-plan.js';
 import { refOf } from '../../core/object-ref.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import type { CallerVerifier } from '../start/vouching.js';
+import type { CallerVerifier } from '../start/caller-verifier.js';
 import type { ActionRuns } from '../../terraform/action-runs.js';
 import { authorizeNestedExecution } from './permission.js';
 import type { NestedPermission, NestedPermissionDeps } from './permission.js';

@@ -5,8 +5,8 @@ import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/typ
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import { findPlan } from '../start/find-plan.js';
 import type { DrDeps } from '../types.js';
-import { resolveRequiredAccess } from '../review/acting.js';
-import type { PlanAuthorizer } from '../review/authority.js';
+import { resolveRequiredAccess } from '../review/required-access.js';
+import type { PlanAuthorizer } from '../review/authorizer.js';
 import type { Subject } from '../../core/access.js';
 import { readRequester } from '../../core/requester.js';
 

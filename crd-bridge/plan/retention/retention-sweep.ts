@@ -3,7 +3,7 @@ import type { DRPlan } from '../../../api/plan/types.js';
 import type { EventNote } from '../../core/events.js';
 import { sleepUnlessAborted, addJitter } from '../../core/pause.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { deleteIfUnchanged } from '../../core/delete-judged.js';
+import { deleteIfUnchanged } from '../../core/delete-if-unchanged.js';
 import { executionLogFields } from '../log-fields.js';
 import type { RetentionMetrics } from '../metrics/plan-metrics.js';
 import { createRetentionIndex } from './retention-index.js';

@@ -7,7 +7,7 @@ import { listPages } from '../../../kube/pages.js';
 import { sleepUnlessAborted, addJitter } from '../../core/pause.js';
 import { REVISION_TYPE } from '../start/revisions.js';
 import type { DrDeps } from '../types.js';
-import { deleteIfUnchanged } from '../../core/delete-judged.js';
+import { deleteIfUnchanged } from '../../core/delete-if-unchanged.js';
 
 export interface SnapshotSweepOptions {
   /** How long an unreferenced snapshot is kept after its last use, in milliseconds. */

@@ -8,7 +8,7 @@ import { checkOverridePaths, listPlanOverrides } from '../../../api/plan/validat
 import type { WrittenOverride } from '../../../api/plan/validate/index.js';
 import { readOverrideSources } from '../../../activities/plan/actions/clusternet/override-sources.js';
 import { resolvePlanServiceAccount } from '../start/account.js';
-import { StartRejectedError } from '../start/refused.js';
+import { StartRejectedError } from '../start/start-rejected.js';
 import type { DrDeps } from '../types.js';
 
 /** Time budget for all reads of one review. Warnings that would take longer are omitted. */

@@ -9,9 +9,9 @@ import { reviewExecution } from './executions.js';
 import { createReviewLookups } from './lookups.js';
 import { allowedResponse } from '../../core/review.js';
 import type { ReviewRequest, ReviewResponse } from '../../core/review.js';
-import type { KindReview } from '../../core/row.js';
+import type { KindReview } from '../../core/controller.js';
 import { stampExecution } from './stamp.js';
-import { createPlanAuthorizer } from './authority.js';
+import { createPlanAuthorizer } from './authorizer.js';
 import { reviewPolicy } from './policies.js';
 
 /** Creates the admission handlers for the DR plan kinds. They use the bridge's own caches and validation. */

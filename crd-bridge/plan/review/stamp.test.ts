@@ -5,7 +5,7 @@ import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { executionStamps } from '../start/admission-stamp.js';
 import { checkRestored } from '../start/checks.js';
 import { createTestSealer } from '../testing/sealer.js';
-import { createPlanAuthorizer } from './authority.js';
+import { createPlanAuthorizer } from './authorizer.js';
 import type { ReviewedObject, ReviewRequest } from '../../core/review.js';
 import { stampExecution } from './stamp.js';
 import type { ExecutionStampDeps } from './stamp.js';

@@ -1,6 +1,6 @@
 import { isAccountName } from '../../../api/core/service-account.js';
 import type { DRPlanSpec } from '../../../api/plan/types.js';
-import { rejectStart } from './refused.js';
+import { rejectStart } from './start-rejected.js';
 import type { DrSettings } from '../types.js';
 
 /**

@@ -8,7 +8,7 @@ import type { KubeClient, KubeList } from '../../../kube/client.js';
 import { isRetryable, KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
-import { rejectStart } from './refused.js';
+import { rejectStart } from './start-rejected.js';
 
 /** Maximum number of objects that a selector may match. More is most likely a mistake. */
 const MAX_MATCHES = 5000;

@@ -7,7 +7,7 @@ import type { ManifestRef } from '../../../api/plan/template/value-from.js';
 import type { Parameter, Scalar, Stage } from '../../../api/plan/types.js';
 import { lookUpValue } from './look-up-value.js';
 import type { FoundValue, LookupContext } from './look-up-value.js';
-import { rejectStart } from './refused.js';
+import { rejectStart } from './start-rejected.js';
 
 /** The client and the execution that values are resolved for. */
 export interface ResolveContext extends LookupContext {

@@ -30,7 +30,7 @@ import { holdExecution, claimExecution } from './hold.js';
 import { executionIdentityOf } from './identity.js';
 import { checkPlanPhase, planNotFound } from './plan-checks.js';
 import { prepareRun } from './prepared-run.js';
-import { StartRejectedError, problemsToRefusal, throwIfRejected } from './refused.js';
+import { StartRejectedError, problemsToRefusal, throwIfRejected } from './start-rejected.js';
 import { resolveParameterValues } from './resolve-values.js';
 import type { ResolveContext } from './resolve-values.js';
 import { buildRunIdentity } from './run-identity.js';

@@ -10,7 +10,7 @@ import { executionStamps } from './admission-stamp.js';
 import { holdExecutionAndRequeue } from './hold.js';
 import { refOf } from '../../core/object-ref.js';
 import { formatTemporalIdentity } from './identity.js';
-import { rejectStart, StartRejectedError } from './refused.js';
+import { rejectStart, StartRejectedError } from './start-rejected.js';
 
 /** Interval between checks of whether the bridge is connected to the right Temporal again. */
 const TEMPORAL_POLL_MS = 15_000;

@@ -14,7 +14,7 @@ import { planUndo } from '../../../api/plan/undo/undo.js';
 import type { RunIdentity, RunInput, SnapshotRef } from '../../../workflows/plan/contract.js';
 import { findOriginalExecutionUid } from './checks.js';
 import { nothingToUndo } from './plan-checks.js';
-import { problemsToRefusal, rejectStart, StartRejectedError, throwIfRejected } from './refused.js';
+import { problemsToRefusal, rejectStart, StartRejectedError, throwIfRejected } from './start-rejected.js';
 import { checkTargetIsNewest, checkTargetNotTerminating, checkRevertTarget } from './revert-target.js';
 import { estimateSealBytes } from './seal-input.js';
 import { expandStages, hasLostOutputs } from '../status/size-guard.js';

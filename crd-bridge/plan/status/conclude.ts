@@ -13,7 +13,7 @@ import { applyFinish } from './projection.js';
 import { applyRevertToTarget } from './revert-end.js';
 import { smallestStatus } from './size-guard.js';
 import { listUnconfirmedLocations } from './stop-unconfirmed.js';
-import { recordActionFailureEvents } from './tell-failures.js';
+import { recordActionFailureEvents } from './failure-events.js';
 import { executionLogFields } from '../log-fields.js';
 
 export type ConcludeDeps = Pick<DrDeps, 'caches' | 'events' | 'kube' | 'log' | 'mutex' | 'writer'>;

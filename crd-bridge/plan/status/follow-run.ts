@@ -5,7 +5,7 @@ import { refOf } from '../../core/object-ref.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { setProgressing } from './progressing.js';
 import { applyRunReset } from './reset.js';
-import { REASONS_CLEARED_BY_POLL, diagnoseOpenRun } from './standstill.js';
+import { REASONS_CLEARED_BY_POLL, diagnoseOpenRun } from './stall.js';
 import { executionLogFields } from '../log-fields.js';
 
 /** Interval between progress queries to a reset run, until a worker responds. */

@@ -7,7 +7,7 @@ import { NotRecordedError } from './mirror-deps.js';
 import type { MirrorDeps } from './mirror-deps.js';
 import { smallestStatus } from './size-guard.js';
 import { findChangedStopUnconfirmed, STOP_UNCONFIRMED } from './stop-unconfirmed.js';
-import { recordActionFailureEvents } from './tell-failures.js';
+import { recordActionFailureEvents } from './failure-events.js';
 
 /** Writes a projection of the execution's status and records events for failed actions. */
 export async function projectRun(

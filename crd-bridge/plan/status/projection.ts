@@ -24,7 +24,7 @@ import type { ConditionUpdate } from '../../core/conditions.js';
 import { closeInterruptedStage } from './interrupted-stage.js';
 import { formatUnconfirmedSuffix, buildFullyRevertedCondition } from './revert-end.js';
 import { fitStatus } from './size-guard.js';
-import { REASONS_CLEARED_BY_UPDATE } from './standstill.js';
+import { REASONS_CLEARED_BY_UPDATE } from './stall.js';
 import { buildStopUnconfirmedCondition, listUnconfirmedLocations } from './stop-unconfirmed.js';
 
 function withConditions(

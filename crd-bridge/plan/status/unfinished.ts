@@ -1,6 +1,6 @@
 import { ApplicationFailure } from '@temporalio/common';
 import type { BridgeActivities } from '../../../workflows/plan/contract-bridge.js';
-import type { CallerVerifier } from '../start/vouching.js';
+import type { CallerVerifier } from '../start/caller-verifier.js';
 import type { DrDeps } from '../types.js';
 
 /** Creates the activity that a run calls to find the unfinished actions of one of its externally ended stages. */

@@ -13,7 +13,7 @@ import type { TaskStageName } from '../../../api/terraform/run-task.js';
 import { ServerRefused } from '../../../components/terraform/shared/server-requests.js';
 import type { ConfirmedRequest, RequestContext } from '../../../workflows/terraform/contract-bridge.js';
 import type { RequestRecord } from '../../core/requests.js';
-import { detectStateRegression } from '../kinds/workspace-look.js';
+import { detectStateRegression } from '../kinds/workspace-sync.js';
 import { RUN_REQUESTS } from '../review/run-requests.js';
 import { getLiveTfRun, getLiveWorkspace } from '../start/find-workspace.js';
 import { NO_SERVER } from '../types.js';

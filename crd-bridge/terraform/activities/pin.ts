@@ -15,14 +15,14 @@ import type { TfRefusedAnswer } from '../../../workflows/terraform/contract-acti
 import type { PinSummary } from '../../../workflows/terraform/contract-bridge.js';
 import { ServerRefused } from '../../../components/terraform/shared/server-requests.js';
 import { resolveWorkspaceAccount, checkWorkspaceAccount } from '../kinds/account.js';
-import { checkStoredState, fetchWorkspaceSlot } from '../kinds/workspace-look.js';
+import { checkStoredState, fetchWorkspaceSlot } from '../kinds/workspace-sync.js';
 import { durationMsOrDefault } from '../kinds/workspace.js';
 import { getLiveTfRun, getLiveWorkspace } from '../start/find-workspace.js';
 import { workspaceNotFound } from '../start/prepare.js';
 import { readVerifiedRequester } from '../start/requester.js';
 import { createRunStamps } from '../start/run-stamps.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
-import { normalizeRunType } from '../status/terms.js';
+import { normalizeRunType } from '../status/run-properties.js';
 import { NO_SERVER } from '../types.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { summarizePin } from './pin-summary.js';

@@ -5,7 +5,7 @@ import type { RequestOutcome } from '../../../workflows/terraform/contract.js';
 import { refOf } from '../../core/object-ref.js';
 import { readRequests } from '../../core/requests.js';
 import { WORKSPACE_REQUESTS } from '../kinds/workspace.js';
-import { detectStateRegression, withSlotStatus } from '../kinds/workspace-look.js';
+import { detectStateRegression, withSlotStatus } from '../kinds/workspace-sync.js';
 import type { IacServer } from '../server.js';
 import { recordUnverifiedRequest } from './run-requests.js';
 import type { IacDeps } from '../types.js';

@@ -21,11 +21,11 @@ import type {
   RequestOutcome,
   RunType,
 } from '../../../workflows/terraform/contract.js';
-import { checkStoredState, fetchWorkspaceSlot } from '../kinds/workspace-look.js';
+import { checkStoredState, fetchWorkspaceSlot } from '../kinds/workspace-sync.js';
 import { finalizeDeletedRun, finalizeEndedRun } from '../status/after-run.js';
 import { getLiveTfRun, getLiveWorkspace } from '../start/find-workspace.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
-import { isWaitingForTurn, normalizeRunType } from '../status/terms.js';
+import { isWaitingForTurn, normalizeRunType } from '../status/run-properties.js';
 import { writeTfRunEnd } from '../status/write-run.js';
 import { NO_SERVER } from '../types.js';
 import type { CachedRun, IacDeps } from '../types.js';

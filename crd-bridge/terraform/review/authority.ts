@@ -1,6 +1,6 @@
 /** Authorizes access to workspaces (T1.5). Every check queries the API server. */
 import type { Refusal } from '../../../api/core/refusal.js';
-import type { WorkspaceVerb } from '../../../api/terraform/authority.js';
+import type { WorkspaceVerb } from '../../../api/terraform/workspace-verbs.js';
 import { TERRAFORM_GROUP } from '../../../api/terraform/kind-names.js';
 import { createAccessChecker } from '../../core/access.js';
 import type { AccessAttributes, Subject } from '../../core/access.js';

@@ -1,6 +1,6 @@
 /** Validates and authorizes manual requests on runs and workspaces (T1.5, T1.8). */
 import type { Refusal } from '../../../api/core/refusal.js';
-import type { WorkspaceVerb } from '../../../api/terraform/authority.js';
+import type { WorkspaceVerb } from '../../../api/terraform/workspace-verbs.js';
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
 import { parseIacRequest } from '../../../api/terraform/requests.js';
 import type { IacRequest } from '../../../api/terraform/requests.js';

@@ -10,9 +10,9 @@ import { runProblems, workspaceProblems } from '../../../api/terraform/validate/
 import { subjectOf } from '../../core/access.js';
 import { allowedResponse, forbiddenResponse, responseForProblems } from '../../core/review.js';
 import type { ReviewRequest, ReviewResponse } from '../../core/review.js';
-import type { KindReview } from '../../core/row.js';
+import type { KindReview } from '../../core/controller.js';
 import { resolveWorkspaceAccount } from '../kinds/account.js';
-import { checkWorkspaceDeletion } from '../kinds/workspace-look.js';
+import { checkWorkspaceDeletion } from '../kinds/workspace-sync.js';
 import { checkRequestedAt } from '../start/checks.js';
 import { findWorkspace } from '../start/find-workspace.js';
 import { workspaceNotFound } from '../start/prepare.js';
@@ -20,7 +20,7 @@ import { formatCycleMessage, findTriggerCycles } from '../triggers/cycles.js';
 import type { IacDeps } from '../types.js';
 import { applyAuthorizationMode } from './authority.js';
 import type { IacAuthorizer } from './authority.js';
-import { checkWorkspaceAcceptsRun, checkRunPermissions, checkAccountAndPoolUse } from './run-rights.js';
+import { checkWorkspaceAcceptsRun, checkRunPermissions, checkAccountAndPoolUse } from './run-permissions.js';
 import { stampTerraformObject } from './stamps.js';
 
 /** Builds the admission rules on the bridge's own caches and checks. */

@@ -2,7 +2,7 @@
 import { isObject, parseJson } from '../../../api/core/json.js';
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
 import { runWorkflowId, type QueuedRun } from '../../../workflows/terraform/contract.js';
-import { isWaitingForTurn, normalizeRunType } from '../status/terms.js';
+import { isWaitingForTurn, normalizeRunType } from '../status/run-properties.js';
 import type { CachedRun, IacDeps } from '../types.js';
 
 /**

@@ -11,7 +11,7 @@ import type { PreparedRun, StartDecision } from '../../core/kind.js';
 import { refOf } from '../../core/object-ref.js';
 import { writeTfRunEnd, markTfRunWaiting } from '../status/write-run.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
-import { normalizeRunType } from '../status/terms.js';
+import { normalizeRunType } from '../status/run-properties.js';
 import { NO_SERVER } from '../types.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { checkTfRunStart } from './checks.js';

@@ -6,7 +6,7 @@ import { canonicalJson } from '../../../api/core/json.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { refOf } from '../../core/object-ref.js';
 import { keyOf } from '../../core/object-ref.js';
-import type { WatchHandler } from '../../core/row.js';
+import type { WatchHandler } from '../../core/controller.js';
 import { loadPendingPlan } from '../activities/confirm.js';
 import type { CachedRun, IacDeps } from '../types.js';
 

@@ -12,7 +12,7 @@ import type { ObjectRef } from '../../../workflows/core/contract.js';
 import { findWorkspace } from '../start/find-workspace.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
-import { normalizeRunType } from './terms.js';
+import { normalizeRunType } from './run-properties.js';
 
 /** The maximum number of drifted addresses in status. */
 const MAX_DRIFTED = 50;

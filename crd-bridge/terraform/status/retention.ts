@@ -2,10 +2,10 @@
  * Deletes finished runs beyond their workspace's `historyLimit`, oldest first. Runs of a deleted workspace are kept.
  */
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
-import { deleteIfUnchanged } from '../../core/delete-judged.js';
+import { deleteIfUnchanged } from '../../core/delete-if-unchanged.js';
 import { keyOf } from '../../core/object-ref.js';
 import { sleepUnlessAborted, addJitter } from '../../core/pause.js';
-import type { Sweep } from '../../core/row.js';
+import type { Sweep } from '../../core/controller.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { readRunOrigin } from '../activities/create-run.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';

@@ -12,7 +12,7 @@ import type { MirrorHandler } from '../../core/mirror-endpoint.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { mergeTfRunStatus, shrinkTfRunStatus } from './merge-run.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
-import type { TfRunCallerVerifier } from './vouching.js';
+import type { TfRunCallerVerifier } from './caller-verifier.js';
 
 /** An update and the Temporal run that sent it. */
 interface ReceivedUpdate extends MirrorEnvelope<TfRunUpdate> {

@@ -1,7 +1,7 @@
 import type { RunPhase } from '../../../api/terraform/schema/run.js';
 import type { WORKSPACE_STATES } from '../../../api/terraform/schema/workspace.js';
 import type { CachedRun } from '../types.js';
-import { normalizeRunType } from './terms.js';
+import { normalizeRunType } from './run-properties.js';
 
 export type WorkspaceState = (typeof WORKSPACE_STATES)[number];
 

@@ -1,6 +1,6 @@
 import { runHubControllers } from './hub-controllers.js';
 import { findReachableHubs, installKlusterlet, runKlusterlet, type Klusterlet } from './klusterlet.js';
-import { parseDelay } from './knobs.js';
+import { parseDelay } from './delays.js';
 import {
   acceptsKlusterlet,
   HUB_TYPES,

@@ -2,7 +2,7 @@
  * Simulates one cluster's klusterlet. It knows only the bootstrap Secrets that a ManifestWork has delivered. It stays
  * with its hub while that hub accepts it, and otherwise uses the first valid Secret.
  */
-import { parseDelay, type DelaySettings } from './knobs.js';
+import { parseDelay, type DelaySettings } from './delays.js';
 import {
   acceptsKlusterlet,
   approvesAutomatically,

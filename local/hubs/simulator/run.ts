@@ -3,9 +3,9 @@ import { createServer } from 'node:http';
 import { KubeError } from '../../../kube/error.js';
 import { createInformer } from '../../../kube/informer.js';
 import { openEmbeddedCluster } from '../../open-cluster.js';
-import { createSimulatorQueue } from './agenda.js';
+import { createSimulatorQueue } from './work-queue.js';
 import { createFleet } from './fleet.js';
-import { DELAY_CONFIG_MAP, type DelaySettings } from './knobs.js';
+import { DELAY_CONFIG_MAP, type DelaySettings } from './delays.js';
 import { openRealHub } from './real-hub.js';
 import { MANAGED_ACCOUNT, type SimulatedObject } from './world.js';
 

@@ -2,7 +2,7 @@
 // it checks.
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeMeta } from '../../../kube/object.js';
-import type { DelaySettings } from './knobs.js';
+import type { DelaySettings } from './delays.js';
 
 const OCM = 'open-cluster-management.io';
 

@@ -14,8 +14,8 @@ import type { Recorder } from '../../support/recorder.js';
 import { openStack } from '../../support/stack.js';
 import type { Stack } from '../../support/stack.js';
 import { logResult } from '../sizes.js';
-import { expectEffectsOnce, runPlanInLoop, createLoopPlan, RUN_SHAPES } from './lanes.js';
-import type { RunShape, TimedRun } from './lanes.js';
+import { expectEffectsOnce, runPlanInLoop, createLoopPlan, RUN_SHAPES } from './run-loops.js';
+import type { RunShape, TimedRun } from './run-loops.js';
 import { REPLICA_ROLES, startReplicas } from './replicas.js';
 import type { Replicas, ReplicaRole } from './replicas.js';
 

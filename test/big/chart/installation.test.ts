@@ -11,9 +11,9 @@ import { parseKubeconfig } from '../../../local/kubeconfig.js';
 import { EVERYTHING_VALUES } from '../../../scripts/chart/renders.js';
 import { createAccount } from '../../support/accounts.js';
 import { poll } from '../../support/stack.js';
-import { startChartComponent } from './programs.js';
-import { readManualBlocks, startChartCluster, getSealKeyringData } from './site.js';
-import type { ChartCluster } from './site.js';
+import { startChartComponent } from './components.js';
+import { readManualBlocks, startChartCluster, getSealKeyringData } from './cluster.js';
+import type { ChartCluster } from './cluster.js';
 
 const SYSTEM = 'drover-system';
 const POLICIES = 'drpolicies.dr.bkbcs.tencent.com';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { LABELS } from '../../../api/core/group.js';
 import { CertificateAuthority } from '../../../local/certificates.js';
 import { createAccount } from '../../support/accounts.js';
-import type { ChartCluster } from './site.js';
+import type { ChartCluster } from './cluster.js';
 
 const SYSTEM = 'drover-system';
 export const SERVER_VALUES =

@@ -8,11 +8,11 @@ import { expect, it, onTestFinished } from 'vitest';
 import { jobName } from '../../../api/terraform/operation-terms.js';
 import { parseKubeconfig } from '../../../local/kubeconfig.js';
 import { freePort } from '../../../runtime/free-port.js';
-import { startJobKubelet } from '../../terraform/support/job-player.js';
+import { startJobKubelet } from '../../terraform/support/job-kubelet.js';
 import { createWorkspaceHelpers } from '../../terraform/support/workspaces.js';
-import { startChartComponent } from './programs.js';
+import { startChartComponent } from './components.js';
 import { createServerPrerequisites, SERVER_VALUES } from './server-setup.js';
-import { startChartCluster } from './site.js';
+import { startChartCluster } from './cluster.js';
 
 const SYSTEM = 'drover-system';
 

@@ -8,7 +8,7 @@ import type { ProcessSpec } from '../../../local/processes.js';
 import { checkTemporal } from '../../../local/temporal-server.js';
 import { recordServer } from '../../support/leftovers.js';
 import { poll } from '../../support/poll.js';
-import { readPod } from './programs.js';
+import { readPod } from './components.js';
 import { mountVolumes } from './volumes.js';
 
 const NAME = 'drover-temporal-dev';

@@ -12,7 +12,7 @@ import { openChromium } from '../../support/chromium.js';
 import { startRecorder } from '../../support/recorder.js';
 import { servers } from '../../support/servers.js';
 import { http, openStack } from '../../support/stack.js';
-import { runPlanInLoop, createLoopPlan, RUN_SHAPES } from '../availability/lanes.js';
+import { runPlanInLoop, createLoopPlan, RUN_SHAPES } from '../availability/run-loops.js';
 import { startPrometheus, type Prometheus } from './prometheus.js';
 
 /** The fields of a Grafana panel that the test uses. */

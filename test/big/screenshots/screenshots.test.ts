@@ -17,8 +17,8 @@ import { OBCluster } from '../../../components/task-flow/oceanbase/kinds/cluster
 import { OBTenant } from '../../../components/task-flow/oceanbase/kinds/tenant.js';
 import oceanbase from '../../../components/task-flow/oceanbase/operator.js';
 import { createCluster, poolsOf, tenantSpec } from '../../../scripts/task-flow/oceanbase.js';
-import { OperatorTestNamespace } from '../../../scripts/task-flow/space.js';
-import { startOperatorTestEnvironment } from '../../../scripts/task-flow/stand.js';
+import { OperatorTestNamespace } from '../../../scripts/task-flow/test-namespace.js';
+import { startOperatorTestEnvironment } from '../../../scripts/task-flow/test-environment.js';
 import { openChromium } from '../../support/chromium.js';
 import type { Chromium } from '../../support/chromium.js';
 import { servers } from '../../support/servers.js';

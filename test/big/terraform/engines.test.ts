@@ -7,7 +7,7 @@ import { prepareEngines } from '../../iac/prepare.js';
 import { drover } from '../../support/drover.js';
 import { createAccount } from '../../support/accounts.js';
 import { historyTexts } from '../../support/histories.js';
-import { restartDeadComponents, stop } from '../../support/parts.js';
+import { restartDeadComponents, stop } from '../../support/stack-processes.js';
 import { servers } from '../../support/servers.js';
 import { openStack, poll, condition, unique, type Stack } from '../../support/stack.js';
 import { createWorkspaceHelpers, type WorkspaceHelpers } from '../../terraform/support/workspaces.js';

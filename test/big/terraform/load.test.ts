@@ -12,7 +12,7 @@ import { sum } from '../../../bench/lib/statistics.js';
 import { watchRunners } from '../../../bench/terraform/runners.js';
 import { dataPaths } from '../../../local/paths.js';
 import { readState } from '../../../local/state.js';
-import { restartDeadComponents, stop } from '../../support/parts.js';
+import { restartDeadComponents, stop } from '../../support/stack-processes.js';
 import { servers } from '../../support/servers.js';
 import { openStack, unique } from '../../support/stack.js';
 import { createWorkspaceHelpers } from '../../terraform/support/workspaces.js';

@@ -7,7 +7,7 @@ import { forEachConcurrently } from '../../../bench/lib/load.js';
 import { createRuns } from '../../../client/runs/runs.js';
 import { startRecorder } from '../../support/recorder.js';
 import type { Recorder } from '../../support/recorder.js';
-import { kill, repairStack } from '../../support/parts.js';
+import { kill, repairStack } from '../../support/stack-processes.js';
 import { openStack } from '../../support/stack.js';
 import type { Stack } from '../../support/stack.js';
 import { logResult } from '../sizes.js';

@@ -6,7 +6,7 @@ import { forEachConcurrently } from '../../../bench/lib/load.js';
 import { applyCrds, readObjects } from '../../../local/apply.js';
 import { startRecorder } from '../../support/recorder.js';
 import type { Recorder } from '../../support/recorder.js';
-import { kill, repairStack } from '../../support/parts.js';
+import { kill, repairStack } from '../../support/stack-processes.js';
 import { servers } from '../../support/servers.js';
 import { http, openStack, unique } from '../../support/stack.js';
 import type { Stack } from '../../support/stack.js';

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import type { StoreBackend } from '../../../components/terraform/store/backend.js';
 import { openFileBackend } from '../../../components/terraform/store/files/file-backend.js';
 import { openPostgresBackend } from '../../../components/terraform/store/postgres/postgres-backend.js';
-import { findPostgresBinDir, startPostgres } from '../../terraform/support/own-postgres.js';
+import { findPostgresBinDir, startPostgres } from '../../terraform/support/postgres-server.js';
 import { rotateKey } from '../samples/keyrings.js';
 import {
   openSampleStore,

@@ -9,7 +9,7 @@ export default defineConfig({
     include: [
       'test/compat/record/release.record.ts',
       'test/migration/{events,native}.test.ts',
-      'test/placement/life.test.ts',
+      'test/placement/lifecycle.test.ts',
       'test/task-flow/kit.test.ts',
     ],
     exclude: [],

@@ -11,7 +11,7 @@ import { createSigner, SEED_BYTES, type Signed } from '../../../api/core/signatu
 import { deriveHubIdentity, encryptForHub } from '../../../api/migration/hub-key.js';
 import { createDataConverter } from '../../../runtime/encryption/data-converter.js';
 import { createDirectoryKeySource } from '../../../runtime/encryption/key-folder.js';
-import { openKeyring, type Keyring } from '../../../runtime/encryption/key-ring.js';
+import { openKeyring, type Keyring } from '../../../runtime/encryption/keyring.js';
 import {
   mintServerToken,
   TOKEN_PURPOSES,

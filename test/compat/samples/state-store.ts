@@ -8,7 +8,7 @@ import {
   PLAN_DIGEST,
   runner,
   textOf,
-} from '../../../components/terraform/store/testing/store-rig.js';
+} from '../../../components/terraform/store/testing/store-test-env.js';
 import type { NewState } from '../../../components/terraform/store/versions.js';
 import { openKeyFolder } from './keyrings.js';
 

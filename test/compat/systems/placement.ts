@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { openSimCluster } from '../../../local/placement/site-handle.js';
+import { openSimCluster } from '../../../local/placement/cluster-handle.js';
 import type { Cli } from './cli.js';
 import type { SystemScenario } from './system.js';
 

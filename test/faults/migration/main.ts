@@ -9,9 +9,9 @@ import {
   randomName,
   startMigrationTestEnvironment,
   type MigrationTestEnvironment,
-} from '../../migration/support/stand.js';
+} from '../../migration/support/environment.js';
 import { createTestRoot, removeTestRoot } from '../../support/leftovers.js';
-import { installWriteInterceptor, type InterceptedWrite } from '../tripwire.js';
+import { installWriteInterceptor, type InterceptedWrite } from '../write-interceptor.js';
 import { STEP_RESOURCES, MIGRATION_STEPS, type MigrationScenario } from './steps.js';
 
 type Victim = [process: ProcessName, hub?: string];

@@ -2,7 +2,7 @@
  * The steps of a migration, each identified by a write that an API server receives. A read-only step is identified by
  * the write that it waits for.
  */
-import type { InterceptedWrite } from '../tripwire.js';
+import type { InterceptedWrite } from '../write-interceptor.js';
 
 /** The resources that the steps write. */
 export const STEP_RESOURCES = [

@@ -1,5 +1,5 @@
 /** The faults that can be injected into the hub and its clusters. `env.reset()` clears all of them. */
-import type { PlacementTestEnv, TestSite } from '../../placement/support/stand.js';
+import type { PlacementTestEnv, TestSite } from '../../placement/support/environment.js';
 
 export const PLACEMENT_FAULTS = {
   bridge: (env) => env.kill('bridge'),

@@ -2,7 +2,7 @@
 import { group, setting, type ComponentDefinition } from '../../../runtime/options/option.js';
 import { readOptions } from '../../../runtime/options/read-options.js';
 import { count } from '../../../runtime/options/types.js';
-import { startPlacementTestEnv } from '../../placement/support/stand.js';
+import { startPlacementTestEnv } from '../../placement/support/environment.js';
 import { openSessionConsole } from '../console.js';
 import { markdownTable } from '../markdown-table.js';
 import { PLACEMENT_FAULT_NAMES } from './faults.js';

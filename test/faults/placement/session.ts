@@ -8,10 +8,10 @@ import type { DRPlacementControl } from '../../../api/placement/types.js';
 import { PLACEMENT_PROGRESS_QUERY, type PlacementProgress } from '../../../workflows/placement/contract.js';
 import { PLACEMENT_STEPS } from '../../../workflows/placement/steps.js';
 import { TestApplication } from '../../placement/support/application.js';
-import type { PlacementTestEnv } from '../../placement/support/stand.js';
+import type { PlacementTestEnv } from '../../placement/support/environment.js';
 import { createRandom } from '../random.js';
 import { PLACEMENT_FAULT_NAMES, PLACEMENT_FAULTS, type PlacementFaultName } from './faults.js';
-import { runPlacementScenario } from './journey.js';
+import { runPlacementScenario } from './scenario.js';
 
 /** The step that an application was at when a fault was injected. */
 interface StepPosition {

@@ -3,9 +3,9 @@
  * killed or frozen.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { OperatorTestEnvironment } from '../../../scripts/task-flow/stand.js';
-import { nthProcessFault, injectProcessFault, FLOW_VICTIMS } from './blows.js';
-import { lifecycleScenario } from './journey.js';
+import type { OperatorTestEnvironment } from '../../../scripts/task-flow/test-environment.js';
+import { nthProcessFault, injectProcessFault, FLOW_VICTIMS } from './process-faults.js';
+import { lifecycleScenario } from './lifecycle-scenario.js';
 import { runFaultSession, print, runFlowScenario } from './session.js';
 import type { FaultSessionResult } from './session.js';
 

@@ -1,7 +1,7 @@
 /** The invariants that must hold at the end of a scenario, whatever faults were injected. */
 import { eventually } from '../../../scripts/task-flow/eventually.js';
 import { findRepeatedStatements } from '../../../scripts/task-flow/oceanbase.js';
-import type { OperatorTestNamespace } from '../../../scripts/task-flow/space.js';
+import type { OperatorTestNamespace } from '../../../scripts/task-flow/test-namespace.js';
 
 /** Retries a call to the simulator, which is also a target of faults. */
 export const retrySimulatorCall = <T>(call: () => Promise<T>): Promise<T> =>

@@ -1,10 +1,10 @@
 /** The points at which a flow can be interrupted: before and after each task, and the gaps listed in F10.1. */
-import { isAbandoned, getFlowAnnotation } from '../../../api/task-flow/marks.js';
+import { isAbandoned, getFlowAnnotation } from '../../../api/task-flow/annotations.js';
 import { API } from '../../../components/task-flow/oceanbase/kinds/shared.js';
 import oceanbase from '../../../components/task-flow/oceanbase/operator.js';
-import { workflowIdOf } from '../../../scripts/task-flow/stand.js';
-import type { InterceptedWrite } from '../tripwire.js';
-import type { ProcessFault } from './blows.js';
+import { workflowIdOf } from '../../../scripts/task-flow/test-environment.js';
+import type { InterceptedWrite } from '../write-interceptor.js';
+import type { ProcessFault } from './process-faults.js';
 
 type Change = InterceptedWrite & { previous: InterceptedWrite['object'] };
 

@@ -4,7 +4,7 @@ import type { AnyTask, Awaitable } from '../../../api/task-flow/flow.js';
 import { runOperator } from '../../../components/task-flow/kit/run-operator.js';
 import { switchRoles } from '../../../components/task-flow/oceanbase/operation/switchover.js';
 import oceanbase from '../../../components/task-flow/oceanbase/operator.js';
-import { workflowIdOf } from '../../../scripts/task-flow/stand.js';
+import { workflowIdOf } from '../../../scripts/task-flow/test-environment.js';
 
 async function pass(boundary: string, { object, signal }: Step): Promise<void> {
   const query = new URLSearchParams({ boundary, workflowId: workflowIdOf(object) });

@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util';
 import { injectFaultsAtBoundaries } from './at-boundaries.js';
 import { injectFaultsAtStatements } from './at-statements.js';
-import { FLOW_VICTIMS } from './blows.js';
+import { FLOW_VICTIMS } from './process-faults.js';
 import { BOUNDARIES } from './boundaries.js';
 import { print } from './session.js';
 import type { FaultSessionResult } from './session.js';

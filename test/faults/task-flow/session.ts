@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { oceanbaseOperator } from '../../../local/operator.js';
 import type { ChildCommand } from '../../../local/options.js';
 import oceanbase from '../../../components/task-flow/oceanbase/operator.js';
-import { OperatorTestNamespace } from '../../../scripts/task-flow/space.js';
-import { startOperatorTestEnvironment } from '../../../scripts/task-flow/stand.js';
-import type { OperatorTestEnvironment } from '../../../scripts/task-flow/stand.js';
+import { OperatorTestNamespace } from '../../../scripts/task-flow/test-namespace.js';
+import { startOperatorTestEnvironment } from '../../../scripts/task-flow/test-environment.js';
+import type { OperatorTestEnvironment } from '../../../scripts/task-flow/test-environment.js';
 import { createTestRoot, removeTestRoot } from '../../support/leftovers.js';
 
 /**

@@ -18,10 +18,10 @@ import {
   NAMESPACE,
   runRevision,
   type WorkspaceScenario,
-} from './journey.js';
+} from './scenario.js';
 import { KEYS, readLedger } from './ledger.js';
-import { startTerraformFaultEnv, type TerraformFaultEnv } from './site.js';
-import { createTerraformFaultInjector, type InjectedTerraformFault } from './striker.js';
+import { startTerraformFaultEnv, type TerraformFaultEnv } from './environment.js';
+import { createTerraformFaultInjector, type InjectedTerraformFault } from './fault-injector.js';
 
 /** Session options. */
 export interface TerraformSession {

@@ -14,7 +14,7 @@ import {
   digestMigrationSpec,
   type MigrationOperation,
   type MigrationToken,
-} from '../../../api/migration/voucher.js';
+} from '../../../api/migration/signed-token.js';
 import { runHubTask } from '../../../components/migration/hub-agent/tasks.js';
 import { executeMigrationBatch } from '../../../workflows/migration/batches.js';
 import type { MigrationParties } from '../../../workflows/migration/contract-steps.js';

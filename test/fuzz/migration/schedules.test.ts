@@ -1,7 +1,7 @@
 /** Random schedules. DROVER_SCHEDULES sets how many run, and DROVER_SEED sets the first seed. */
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
-import type { DelaySettings } from '../../../local/hubs/simulator/knobs.js';
+import type { DelaySettings } from '../../../local/hubs/simulator/delays.js';
 import { auditWorld, resultsOf, runEpoch, type Faults } from './driver.js';
 import { kubeError } from './memory-api.js';
 import { createInMemoryHubs, type InMemoryHubs } from './world.js';

@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS, MIGRATION_MARK } from '../../../api/migration/names.js';
-import { signStatement } from '../../../api/migration/voucher.js';
+import { signStatement } from '../../../api/migration/signed-token.js';
 import {
   auditWorld,
   performStepAttempt,

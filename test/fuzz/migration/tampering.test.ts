@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS, MIGRATION_MARK } from '../../../api/migration/names.js';
-import { issueMigrationToken, signStatement } from '../../../api/migration/voucher.js';
+import { issueMigrationToken, signStatement } from '../../../api/migration/signed-token.js';
 import { createBroker } from './broker.js';
 import {
   auditWorld,

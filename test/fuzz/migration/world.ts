@@ -1,7 +1,7 @@
 /** Three in-memory API servers, with the hub simulator's controllers and the agents' view of the hubs. */
 import { deriveHubIdentity, encryptForHub, type EncryptForHub } from '../../../api/migration/hub-key.js';
 import { HUB_ANNOTATIONS } from '../../../api/migration/names.js';
-import { MigrationRejectedError } from '../../../api/migration/voucher.js';
+import { MigrationRejectedError } from '../../../api/migration/signed-token.js';
 import type { AgentHub } from '../../../components/migration/hub-agent/hub.js';
 import { createSigner } from '../../../api/core/signature.js';
 import { createStepErrorClassifier } from '../../../components/migration/shared/step-errors.js';
@@ -11,9 +11,9 @@ import {
   buildHubObjects,
   buildHubRegistration,
 } from '../../../local/hubs/objects.js';
-import { createSimulatorQueue } from '../../../local/hubs/simulator/agenda.js';
+import { createSimulatorQueue } from '../../../local/hubs/simulator/work-queue.js';
 import { ACCOUNT_NAMESPACE, createFleet } from '../../../local/hubs/simulator/fleet.js';
-import type { DelaySettings } from '../../../local/hubs/simulator/knobs.js';
+import type { DelaySettings } from '../../../local/hubs/simulator/delays.js';
 import { HUB_TYPES, type SimulatedHub } from '../../../local/hubs/simulator/world.js';
 import { createClock } from './clock.js';
 import { createMemoryApi, type MemoryApi } from './memory-api.js';

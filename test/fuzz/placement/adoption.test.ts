@@ -15,7 +15,7 @@ import {
   testFailoverSpec,
   healthyOn,
   type PartialPlacementSpec,
-} from './scenes.js';
+} from './scenarios.js';
 import { CLUSTERS, restoreHub, snapshotHub, tick, type ModelClusterName } from './world.js';
 
 const adoptionResultOf = ({ placement }: PlacementDriver): string =>

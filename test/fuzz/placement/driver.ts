@@ -6,9 +6,9 @@ import type {
   PlacementResolveRequest,
 } from '../../../workflows/placement/contract.js';
 import type { ObserveTask } from '../../../workflows/placement/contract-activities.js';
-import { EpochOver, createPlacementContext } from '../../../workflows/placement/life.js';
-import type { PlacementEffects, PlacementContext } from '../../../workflows/placement/life.js';
-import { reconcilePlacement } from '../../../workflows/placement/look-after.js';
+import { EpochOver, createPlacementContext } from '../../../workflows/placement/context.js';
+import type { PlacementEffects, PlacementContext } from '../../../workflows/placement/context.js';
+import { reconcilePlacement } from '../../../workflows/placement/reconcile.js';
 import { initialPlacementState } from '../../../workflows/placement/state.js';
 import { stepNameOf } from '../../../workflows/placement/plan.js';
 import { queryModelStore, observe, recordAnnotations, tick, writeHub } from './world.js';

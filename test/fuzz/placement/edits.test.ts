@@ -16,7 +16,7 @@ import {
   testFailoverSpec,
   healthyOn,
   type PartialPlacementSpec,
-} from './scenes.js';
+} from './scenarios.js';
 import { CLUSTERS, type ModelClusterName } from './world.js';
 
 const EDITS = CLUSTERS.flatMap((to) =>

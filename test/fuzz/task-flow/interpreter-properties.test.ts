@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { failed, pending, transient, unreachable } from 'drover/operator';
 import type { Attempt } from 'drover/operator';
-import { InterpreterDriver } from './rig.js';
+import { InterpreterDriver } from './interpreter-driver.js';
 import { DELETED, each, PAUSED, task, defineThing } from './thing.js';
 
 const OUTCOMES = {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { FailureRule } from '../../../api/task-flow/flow.js';
 import { failed, pending, transient, unreachable } from 'drover/operator';
-import { InterpreterDriver } from './rig.js';
+import { InterpreterDriver } from './interpreter-driver.js';
 import { DELETED, each, PAUSED, task, defineThing, wait } from './thing.js';
 
 const HOUR = 3_600_000;

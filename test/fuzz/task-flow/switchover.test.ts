@@ -8,7 +8,7 @@ import fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { openSimulatedDatabase } from '../../../local/oceanbase/database.js';
 import type { SqlCall } from '../../../local/oceanbase/model.js';
-import { InterpreterDriver } from './rig.js';
+import { InterpreterDriver } from './interpreter-driver.js';
 import { operation } from '../../../components/task-flow/oceanbase/operation/definition.js';
 import { initialFlowState } from '../../../workflows/task-flow/state.js';
 

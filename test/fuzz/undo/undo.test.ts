@@ -2,9 +2,9 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { createKubernetesResourceHandler } from '../../../activities/plan/actions/objects/kubernetes-resource.js';
-import { createActionDriver } from '../../support/life.js';
+import { createActionDriver } from '../../support/action-driver.js';
 import { THING } from './memory-api.js';
-import { concurrentWritersProperty, createMemoryEnvironment, undoProperty } from './story.js';
+import { concurrentWritersProperty, createMemoryEnvironment, undoProperty } from './scenario.js';
 
 const CASES = 800;
 const LONG_TIMEOUT = { timeout: 600_000 };

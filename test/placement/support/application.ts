@@ -9,7 +9,7 @@ import { SIM_KINDS, type SimDecision } from '../../../local/placement/kinds.js';
 import { sampleApplication, sampleProtection } from '../../../local/placement/sample.js';
 import { poll } from '../../support/poll.js';
 import { findInvariantViolations } from './invariants.js';
-import { findLostLines, type SimClusterName, type PlacementTestEnv } from './stand.js';
+import { findLostLines, type SimClusterName, type PlacementTestEnv } from './environment.js';
 
 /** Retries a request while the hub is unavailable. */
 async function withRetries<T>(send: () => Promise<T>): Promise<T> {

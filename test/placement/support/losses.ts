@@ -3,7 +3,7 @@
  * ignores roles, flags, conditions and anything else that the clusters report, and only compares the written lines with
  * the stored lines after each step.
  */
-import type { SimClusterName } from './stand.js';
+import type { SimClusterName } from './environment.js';
 
 /** The state of the volumes after a step. */
 export interface StepSnapshot {

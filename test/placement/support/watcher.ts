@@ -1,7 +1,7 @@
 /** Takes a snapshot of all copies of an application's volumes after each step, for {@link findLosses}. */
-import type { ManualApplication } from './by-hand.js';
+import type { ManualApplication } from './manual-application.js';
 import { findLosses, type LostLine, type StepSnapshot } from './losses.js';
-import type { SimClusterName, PlacementTestEnv } from './stand.js';
+import type { SimClusterName, PlacementTestEnv } from './environment.js';
 
 export interface VolumeWatcher {
   /**

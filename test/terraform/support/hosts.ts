@@ -15,8 +15,8 @@ import { processStart } from '../../../runtime/process-identity.js';
 import { listSessionProcesses } from '../../../components/terraform/runner/process-session.js';
 import type { OperationUpdate, StartAnswer } from '../../../workflows/terraform/contract-activities.js';
 import { folderPaths } from '../../../components/terraform/runner/folder.js';
-import { startTestStateServer, type TestStateServer } from './own-server.js';
-import { signalIfAlive } from './rig.js';
+import { startTestStateServer, type TestStateServer } from './state-server.js';
+import { signalIfAlive } from './runner-env.js';
 import { seedRun, type RunInputs } from './runs.js';
 
 /** A worker. All of its state is in its directory and on the server. */

@@ -4,7 +4,7 @@ import { PLAN_ARTIFACTS, operationId } from '../../../api/terraform/operation-te
 import type { PreparedOperation } from '../../../api/terraform/operation.js';
 import type { OperationResult } from '../../../api/terraform/operation-result.js';
 import type { RunPin, SlotView } from '../../../api/terraform/run-pin.js';
-import { digestOf, expectOk, type TestStateServer } from './own-server.js';
+import { digestOf, expectOk, type TestStateServer } from './state-server.js';
 
 export interface RunInputs {
   archive: Buffer;

@@ -19,7 +19,7 @@ import type { ObjectHandler } from './object-handler.js';
 import type { ObjectPlan, RenderedPlan } from './object-handler.js';
 import { isSameKey, keyFromReference, getObjectIfServed } from '../../objects/objects.js';
 import { renderObjectOperation } from './operations.js';
-import { waitForCrdServed } from './served.js';
+import { waitForCrdServed } from './crd-served.js';
 
 /**
  * Handles KubernetesResource actions, which write one or more objects of any kind (KubernetesResourceAction in

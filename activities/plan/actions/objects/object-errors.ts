@@ -1,5 +1,5 @@
 /** Interprets errors that occur partway through an action on several objects. */
-import { findNonStringValues } from '../../../../api/plan/validate/text-maps.js';
+import { findNonStringValues } from '../../../../api/plan/validate/string-maps.js';
 import { keyOf } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';

@@ -12,7 +12,7 @@ import {
   findPreviousController,
   PREVIOUS_CONTROLLER_NAMES,
 } from '../../../../kube/previous-controller.js';
-import { readCrdGaps } from '../../core/definition-gaps.js';
+import { readCrdGaps } from '../../core/crd-gaps.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import type { Style } from '../../core/render/style.js';

@@ -49,7 +49,7 @@ export function addMigrationComponentCommands(program: Command, perform: Command
       .allowUnknownOption()
       .action((args: string[], _: object, self: Command) =>
         perform(self, async (context) =>
-          (await import('../work/program.js')).spawnComponent(context, name, args),
+          (await import('../work/component.js')).spawnComponent(context, name, args),
         ),
       );
     addExamples(command, [[`${name} -- --help`, 'list its options']]);

@@ -81,12 +81,14 @@ function addInspectCommands(migration: Command, perform: CommandRunner): void {
       .addOption(outputOption());
   add('get', '[migration]', 'list migrations, or show one').action(
     (name: string | undefined, flags: MigrationFlags, self: Command) =>
-      perform(self, async (context) => (await import('../work/look.js')).getMigrations(context, name, flags)),
+      perform(self, async (context) =>
+        (await import('../work/inspect.js')).getMigrations(context, name, flags),
+      ),
   );
   for (const [verb, summary] of Object.entries(INSPECT_COMMANDS) as [keyof typeof INSPECT_COMMANDS, string][])
     add(verb, '<migration>', summary).action((name: string, flags: MigrationFlags, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/look.js')).inspectMigration(context, { verb, name }, flags),
+        (await import('../work/inspect.js')).inspectMigration(context, { verb, name }, flags),
       ),
     );
   add('watch', '<migration>', 'watch a migration until it finishes').action(

@@ -14,7 +14,7 @@ import type { CommandContext } from '../../core/context.js';
 import type { MigrationFlags } from '../flags.js';
 import { openGlobalHub } from '../global-hub.js';
 import { safeTable } from '../render.js';
-import { printMigrationOutput } from './look.js';
+import { printMigrationOutput } from './inspect.js';
 
 /** Implements `migration agents list`. */
 export async function listHubAgents(context: CommandContext, flags: MigrationFlags): Promise<number> {

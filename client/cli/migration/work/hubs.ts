@@ -1,11 +1,11 @@
 import { openSimulatedHubs } from '../../../../local/hubs/control.js';
-import { DELAY_SETTINGS } from '../../../../local/hubs/simulator/knobs.js';
+import { DELAY_SETTINGS } from '../../../../local/hubs/simulator/delays.js';
 import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import type { MigrationFlags } from '../flags.js';
 import { safeTable } from '../render.js';
-import { printMigrationOutput } from './look.js';
+import { printMigrationOutput } from './inspect.js';
 
 /** Implements `hubs get`. */
 export async function getSimulatedHubs(context: CommandContext, flags: MigrationFlags): Promise<number> {

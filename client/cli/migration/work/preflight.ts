@@ -3,7 +3,7 @@ import { printable } from '../../../../api/core/text.js';
 import { HUB_KINDS, type HubObject } from '../../../../api/migration/hub-kinds.js';
 import { readHubLinks } from '../../../../api/migration/hub-link.js';
 import { stageTimeouts } from '../../../../api/migration/validate.js';
-import { issueMigrationToken, digestMigrationSpec } from '../../../../api/migration/voucher.js';
+import { issueMigrationToken, digestMigrationSpec } from '../../../../api/migration/signed-token.js';
 import { taskQueues } from '../../../../workflows/core/contract.js';
 import {
   MIGRATION_WORKFLOWS,
@@ -16,7 +16,7 @@ import { EXIT } from '../../core/exit-codes.js';
 import { openClusterTemporal } from '../../core/temporal.js';
 import { buildMigrationSpec, type MigrationSpecFlags } from '../flags.js';
 import { openGlobalHub } from '../global-hub.js';
-import { printMigrationOutput } from './look.js';
+import { printMigrationOutput } from './inspect.js';
 
 const LAST_ATTEMPT_MS = 30_000;
 

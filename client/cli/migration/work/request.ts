@@ -9,7 +9,7 @@ import { EXIT } from '../../core/exit-codes.js';
 import { withoutManagedFields } from '../../core/output.js';
 import type { MigrationFlags } from '../flags.js';
 import { openGlobalHub } from '../global-hub.js';
-import { printMigrationOutput } from './look.js';
+import { printMigrationOutput } from './inspect.js';
 import { migrationExitCode, followMigration } from './watch.js';
 
 /**

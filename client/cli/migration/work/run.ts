@@ -6,7 +6,7 @@ import { nameSuffix } from '../../../shared/name-suffix.js';
 import { withoutManagedFields } from '../../core/output.js';
 import { buildMigrationSpec, type MigrationSpecFlags } from '../flags.js';
 import { openGlobalHub } from '../global-hub.js';
-import { printMigrationOutput } from './look.js';
+import { printMigrationOutput } from './inspect.js';
 import { migrationExitCode, followMigration } from './watch.js';
 
 /** Implements `migration run`. */

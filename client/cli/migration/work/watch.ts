@@ -13,7 +13,7 @@ import { explainMigration } from '../explain.js';
 import type { MigrationFlags } from '../flags.js';
 import { openGlobalHub, type GlobalHubConnection } from '../global-hub.js';
 import { clusterResultFields, summarizeMigrationStages } from '../render.js';
-import { printMigrationOutput } from './look.js';
+import { printMigrationOutput } from './inspect.js';
 
 const POLL_MS = 500;
 

@@ -9,7 +9,7 @@ import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
 import { drpcConfirmationFacts, loadDrpc } from '../control.js';
-import { expectPlacementResponse } from './answer.js';
+import { expectPlacementResponse } from './response.js';
 
 /** `drover placement resolve` and `abandon`: writes the annotation of the same name and reports the outcome. */
 export async function sendPlacementRequest(

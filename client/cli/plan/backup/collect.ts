@@ -3,7 +3,7 @@ import { API_VERSION, LABELS, PRIOR_STATE_TYPE } from '../../../../api/core/grou
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
-import { CLAIM_CONFIG_MAP } from '../../../../kube/claim-words.js';
+import { CLAIM_CONFIG_MAP } from '../../../../kube/claim-tokens.js';
 import type { KubeClient, KubeList, ListOptions } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { listPages } from '../../../../kube/pages.js';

@@ -1,6 +1,6 @@
 /** Tests Drover's assumptions about Clusternet against a real installation, one at a time. */
 import { KubeError } from '../../../../kube/error.js';
-import type { ClusternetCheckMember, ClusternetCheckFixture, FeedState } from './installation.js';
+import type { ClusternetCheckMember, ClusternetCheckFixture, FeedState } from './fixture.js';
 
 export interface ClusternetCheckResult {
   /** The expected behavior. */

@@ -3,7 +3,7 @@ import { isObject } from '../../../../api/core/json.js';
 import { validateFileObjects } from '../manifests/check.js';
 import { splitFieldPath } from '../manifests/locate.js';
 import type { DrObject } from '../manifests/objects.js';
-import type { ExternalObjects } from '../manifests/surroundings.js';
+import type { ExternalObjects } from '../manifests/external-objects.js';
 import type {
   ImportEdit,
   ImportFinding,
@@ -14,7 +14,7 @@ import type {
 import { importExecution } from './rules-execution.js';
 import { importPlan } from './rules-plan.js';
 import { importWorkflow } from './rules-workflow.js';
-import { isFromCluster, LAST_APPLIED, createSetByUserLookup } from './written.js';
+import { isFromCluster, LAST_APPLIED, createSetByUserLookup } from './set-by-user.js';
 
 /** An imported object with its findings and its converted form. */
 export interface ImportedObject {

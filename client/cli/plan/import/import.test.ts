@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { isDrObject, selectDroverObjects } from '../manifests/objects.js';
-import { NO_EXTERNAL_OBJECTS } from '../manifests/surroundings.js';
+import { NO_EXTERNAL_OBJECTS } from '../manifests/external-objects.js';
 import { parseManifests, type ParsedFile } from '../manifests/parse.js';
 import { importObjects, type ImportedObject } from './convert.js';
 import type { ImportChoices } from './finding.js';

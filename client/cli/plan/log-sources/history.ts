@@ -4,7 +4,7 @@ import { defaultPayloadConverter, type Payload } from '@temporalio/common';
 import { isObject } from '../../../../api/core/json.js';
 import { readHistoryPages, type HistoryEvent } from '../../../runs/history-pages.js';
 import type { LogEntry } from './entry.js';
-import { decryptHistory } from './open-history.js';
+import { decryptHistory } from './decrypt-history.js';
 
 type Failure = NonNullable<NonNullable<HistoryEvent['activityTaskFailedEventAttributes']>['failure']>;
 

@@ -4,9 +4,9 @@ import { unknownFields } from '../../../../api/plan/validate/index.js';
 import { createFileSet } from './file-set.js';
 import { validateObjectIdentity } from './identity.js';
 import { type FileObject, isDrObject } from './objects.js';
-import { type LocatedProblem, locateProblem } from './place-problem.js';
+import { type LocatedProblem, locateProblem } from './locate-problem.js';
 import { createManifestValidator } from './rules.js';
-import type { ExternalObjects } from './surroundings.js';
+import type { ExternalObjects } from './external-objects.js';
 
 /** An object with its validation problems. */
 export interface CheckedObject {

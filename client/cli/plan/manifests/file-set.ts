@@ -1,6 +1,6 @@
 import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
 import type { FileObject } from './objects.js';
-import type { ExternalObjects } from './surroundings.js';
+import type { ExternalObjects } from './external-objects.js';
 
 /** Indexes the objects in files by name. If two have the same name, the first wins. */
 export interface FileSet {

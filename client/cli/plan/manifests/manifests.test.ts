@@ -10,9 +10,9 @@ import { splitFieldPath } from './locate.js';
 import { selectDroverObjects } from './objects.js';
 import { findOverrideSourcesInFiles } from './override-sources.js';
 import { parseManifests } from './parse.js';
-import type { LocatedProblem } from './place-problem.js';
+import type { LocatedProblem } from './locate-problem.js';
 import { readManifestSources, readStdin } from './sources.js';
-import { NO_EXTERNAL_OBJECTS } from './surroundings.js';
+import { NO_EXTERNAL_OBJECTS } from './external-objects.js';
 
 const WORKFLOW = `apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow

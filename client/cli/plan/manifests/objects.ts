@@ -1,5 +1,5 @@
 /** Selects the objects of Drover kinds from parsed files. */
-import { findSimilarNames } from '../../../../api/core/near.js';
+import { findSimilarNames } from '../../../../api/core/similar-names.js';
 import { isObject } from '../../../../api/core/json.js';
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import { KINDS } from '../../../../api/kinds.js';

@@ -19,7 +19,7 @@ import {
 import type { FileSet } from './file-set.js';
 import { type FileObject, isDrObject } from './objects.js';
 import { listWorkflowReferences } from './references.js';
-import type { ExternalObjects } from './surroundings.js';
+import type { ExternalObjects } from './external-objects.js';
 
 /** Returns all errors and warnings for an object. */
 export type ManifestValidator = (entry: FileObject) => Problem[];

@@ -4,7 +4,7 @@ import { findDescriptor } from '../../../../api/plan/actions/table.js';
 import { describeCondition } from './attention.js';
 import type { DescribeOptions } from './describe-execution.js';
 import { fieldLines, timeWithAge } from '../../core/render/fields.js';
-import { findLastFinishedExecution } from './last-ended.js';
+import { findLastFinishedExecution } from './last-finished.js';
 import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age, elapsed } from '../../core/render/time.js';

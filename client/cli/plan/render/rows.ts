@@ -1,7 +1,7 @@
 import type { DRPolicy } from '../../../../api/plan/schema/policy.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
 import type { Kind, ObjectOf } from '../resources.js';
-import { findLastFinishedExecution } from './last-ended.js';
+import { findLastFinishedExecution } from './last-finished.js';
 import { progressCell } from './run-progress.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';

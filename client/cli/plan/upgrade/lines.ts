@@ -2,7 +2,7 @@ import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
 import type { Style } from '../../core/render/style.js';
-import type { UpgradeAssessment, UpgradeState } from './judge.js';
+import type { UpgradeAssessment, UpgradeState } from './assess.js';
 
 /** Maximum number of CRD fields listed on one line. */
 const MAX_PATHS = 3;

@@ -13,7 +13,7 @@ import type { BackupRunSummary } from '../backup/collect.js';
 import { BACKUP_CATEGORIES } from '../backup/manifest.js';
 import type { BackupManifest } from '../backup/manifest.js';
 import { createThrottledProgress } from '../backup/progress.js';
-import { describeKeyringLocation, readInstalledKeyring, locateKeyring } from '../backup/ring.js';
+import { describeKeyringLocation, readInstalledKeyring, locateKeyring } from '../backup/keyring.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import type { Cluster } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';

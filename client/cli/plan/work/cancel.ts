@@ -13,7 +13,7 @@ import { printValue, withoutManagedFields } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { getObject, keyFor } from '../resources.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { terminateOrphanedRun } from '../terminate-gone.js';
+import { terminateOrphanedRun } from '../terminate-orphaned-run.js';
 import { watchExecution } from '../watch-execution.js';
 import { openTemporal, workflowIdOf } from '../temporal.js';
 import { parseExecutionArgument } from '../name-argument.js';

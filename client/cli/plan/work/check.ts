@@ -1,5 +1,5 @@
 import { type ClusternetCheckResult, runClusternetChecks } from '../clusternet/checks.js';
-import { selectCheckMembers, ClusternetCheckFixture } from '../clusternet/installation.js';
+import { selectCheckMembers, ClusternetCheckFixture } from '../clusternet/fixture.js';
 import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';

@@ -4,7 +4,7 @@ import { CliError } from '../../core/cli-error.js';
 import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
-import { findSimilarNames } from '../../../../api/core/near.js';
+import { findSimilarNames } from '../../../../api/core/similar-names.js';
 import { getObject } from '../resources.js';
 import { PAUSE_ANSWERS, type PauseAnswer } from '../pause-answers.js';
 import { openTemporal, workflowIdOf } from '../temporal.js';

@@ -1,6 +1,6 @@
 import { errorMessage } from '../../../../api/core/errors.js';
 import { KINDS } from '../../../../api/kinds.js';
-import { CLAIM_CONFIG_MAP } from '../../../../kube/claim-words.js';
+import { CLAIM_CONFIG_MAP } from '../../../../kube/claim-tokens.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { isAlreadyExists } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
@@ -17,8 +17,8 @@ import {
   describeKeyringLocation,
   readInstalledKeyring,
   locateKeyring,
-} from '../backup/ring.js';
-import type { EncodedKeyringKeys } from '../backup/ring.js';
+} from '../backup/keyring.js';
+import type { EncodedKeyringKeys } from '../backup/keyring.js';
 import { compareArchiveWithCluster } from '../backup/target.js';
 import type { ArchiveComparison } from '../backup/target.js';
 import { CliError } from '../../core/cli-error.js';

@@ -14,7 +14,7 @@ import { parseParams } from '../params.js';
 import { preflightPlan } from '../preflight.js';
 import { getObject, keyFor } from '../resources.js';
 import { reportCreatedExecution, createExecution } from '../start-execution.js';
-import { findUnusedParams } from '../unread-params.js';
+import { findUnusedParams } from '../unused-params.js';
 import { formatPreflightFindings, formatPreflightSummary } from './preflight.js';
 import { parseNameArgument } from '../name-argument.js';
 

@@ -7,17 +7,17 @@ import { bundlePath } from '../../../../runtime/bundle-path.js';
 import { packageVersion } from '../../../../runtime/package-version.js';
 import { usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
-import { readCrdGaps } from '../../core/definition-gaps.js';
+import { readCrdGaps } from '../../core/crd-gaps.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { listObjects } from '../resources.js';
 import { openClusterTemporal } from '../../core/temporal.js';
-import { assessUpgrade } from '../upgrade/judge.js';
-import type { UpgradeState } from '../upgrade/judge.js';
+import { assessUpgrade } from '../upgrade/assess.js';
+import type { UpgradeState } from '../upgrade/assess.js';
 import { upgradeLines } from '../upgrade/lines.js';
 import { findLiveRuns } from '../upgrade/live-runs.js';
-import { listDeployedComponents, componentsFromPollers } from '../upgrade/programs.js';
+import { listDeployedComponents, componentsFromPollers } from '../upgrade/components.js';
 
 /** Options of `drover upgrade`. */
 export interface UpgradeOptions {

@@ -25,17 +25,21 @@ export function addFlowCommand(program: Command, perform: CommandRunner): void {
     .argument('[kind[/name]]', 'default: all kinds that have flows')
     .addOption(outputOption())
     .action((target: string | undefined, { output }: { output?: OutputFormat }, self: Command) =>
-      perform(self, async (context) => (await import('../work/look.js')).getFlows(context, target, output)),
+      perform(self, async (context) =>
+        (await import('../work/inspect.js')).getFlows(context, target, output),
+      ),
     );
   addObjectCommand('describe', "show a flow's progress, what it is waiting for and what to do next").action(
     (target: string, _flags, self: Command) =>
-      perform(self, async (context) => (await import('../work/look.js')).describeFlowObject(context, target)),
+      perform(self, async (context) =>
+        (await import('../work/inspect.js')).describeFlowObject(context, target),
+      ),
   );
   addObjectCommand(
     'watch',
     'watch an object until it is ready (0), fails (1) or needs manual action (5)',
   ).action((target: string, _flags, self: Command) =>
-    perform(self, async (context) => (await import('../work/look.js')).watchFlow(context, target)),
+    perform(self, async (context) => (await import('../work/inspect.js')).watchFlow(context, target)),
   );
   for (const [verb, description] of Object.entries(VERBS) as [FlowVerb, string][]) {
     const command = addObjectCommand(verb, description).action(

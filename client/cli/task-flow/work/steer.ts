@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { flowAnnotationKey } from '../../../../api/task-flow/marks.js';
+import { flowAnnotationKey } from '../../../../api/task-flow/annotations.js';
 import type { RescueObject } from '../../../../api/task-flow/rescue.js';
 import { CliError } from '../../core/cli-error.js';
 import { confirmAction } from '../../core/confirm.js';

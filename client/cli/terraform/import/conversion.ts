@@ -1,5 +1,5 @@
 /** Types shared by all parts of an import. */
-import type { ResponseObject, ImportModel } from './answers.js';
+import type { ResponseObject, ImportModel } from './responses.js';
 
 /** Something that the user must do or should know. */
 export interface ImportFinding {

@@ -1,6 +1,6 @@
 /** Converts the source platform's API responses to Drover objects and reports what could not be imported. */
 import { TERRAFORM_GROUP } from '../../../../api/terraform/kind-names.js';
-import type { ResponseObject, ImportModel } from './answers.js';
+import type { ResponseObject, ImportModel } from './responses.js';
 import type { ImportContext, ConvertOptions, ImportFinding } from './conversion.js';
 import {
   readBooleanField,

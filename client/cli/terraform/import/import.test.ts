@@ -3,7 +3,7 @@ import { notificationTargetSpecSchema } from '../../../../api/terraform/schema/n
 import { runTaskSpecSchema } from '../../../../api/terraform/schema/run-task.js';
 import { runTriggerSpecSchema } from '../../../../api/terraform/schema/run-trigger.js';
 import { workspaceSpecSchema } from '../../../../api/terraform/schema/workspace.js';
-import { parseResponseFile } from './answers.js';
+import { parseResponseFile } from './responses.js';
 import type { ConvertOptions } from './conversion.js';
 import { convertResponses } from './convert.js';
 

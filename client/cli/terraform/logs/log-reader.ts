@@ -1,7 +1,7 @@
 /** Reads the logs of a run's operations incrementally, continuing where the previous read ended. */
 import { OPERATIONS_PATH } from '../../../../api/terraform/operation.js';
 import { LOG_STREAMS, operationId, type LogStream } from '../../../../api/terraform/operation-terms.js';
-import { requireServerSuccess, type TfServerClient } from '../server/ask.js';
+import { requireServerSuccess, type TfServerClient } from '../server/client.js';
 
 /** Lines from one stream of one operation. */
 export interface LogPart {

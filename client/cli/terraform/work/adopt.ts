@@ -9,8 +9,8 @@ import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
 import { getTf, tfKey, parseTfName } from '../objects.js';
 import { resolveServerAccess, type ServerOptions } from '../server/access.js';
-import { createTfServerClient } from '../server/ask.js';
-import { createWorkspaceStateClient } from '../state/state-desk.js';
+import { createTfServerClient } from '../server/client.js';
+import { createWorkspaceStateClient } from '../state/state-client.js';
 
 /** Options of `drover tf adopt`. */
 export interface AdoptOptions extends ServerOptions {

@@ -9,7 +9,7 @@ import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { oneLine } from '../../core/render/text.js';
 import { readConfigurationDir } from '../config-folder.js';
-import { parseResponseFile, type ResponseObject } from '../import/answers.js';
+import { parseResponseFile, type ResponseObject } from '../import/responses.js';
 import type { ImportFinding } from '../import/conversion.js';
 import { convertResponses, type ImportResult } from '../import/convert.js';
 

@@ -8,7 +8,7 @@ import { formatEngineLine } from '../logs/engine-line.js';
 import { getTf, parseTfName } from '../objects.js';
 import { hasTfRunEnded } from '../plan-summary.js';
 import { resolveServerAccess, type ServerOptions } from '../server/access.js';
-import { createTfServerClient } from '../server/ask.js';
+import { createTfServerClient } from '../server/client.js';
 
 /** Options of `drover tf logs`. */
 export interface LogsOptions extends ServerOptions {

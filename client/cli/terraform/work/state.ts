@@ -12,8 +12,8 @@ import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
 import { getTf, parseTfName } from '../objects.js';
 import { resolveServerAccess, type ServerAccess, type ServerOptions } from '../server/access.js';
-import { createTfServerClient } from '../server/ask.js';
-import { createWorkspaceStateClient, type WorkspaceStateClient } from '../state/state-desk.js';
+import { createTfServerClient } from '../server/client.js';
+import { createWorkspaceStateClient, type WorkspaceStateClient } from '../state/state-client.js';
 import { diffStates, type StateChange } from '../state/state-diff.js';
 
 /** Options of `drover tf state …`. */

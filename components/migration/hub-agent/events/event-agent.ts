@@ -18,7 +18,7 @@ import {
   type HubRole,
 } from '../../../../api/migration/messages.js';
 import type { AgentHub } from '../hub.js';
-import { findingsFromTallies, type OrderContext } from './job.js';
+import { findingsFromTallies, type OrderContext } from './order-context.js';
 import { SOURCE_STAGES } from './source-stages.js';
 import { applyClusterBundle, TARGET_STAGES } from './target-stages.js';
 

@@ -9,7 +9,7 @@ import { httpConfigSchema, openHttpChannel } from '../../shared/events/http-chan
 import { kafkaConfigSchema, openKafkaChannel } from '../../shared/events/kafka-channel.js';
 import { readTransportConfig } from '../../shared/events/settings.js';
 import type { ComponentContext } from '../../../../runtime/run-program.js';
-import type { RemoteComponent } from '../../shared/satellite.js';
+import type { RemoteComponent } from '../../shared/remote-component.js';
 import type { HubAgentConfig } from '../config.js';
 import type { AgentHub } from '../hub.js';
 import { createEventAgent, buildResyncEvent } from './event-agent.js';

@@ -5,7 +5,7 @@
 import { ownerMigrationUid, type ManagedCluster } from '../../../../api/migration/hub-kinds.js';
 import type { AgentStage, StageFindings } from '../../../../api/migration/messages.js';
 import type { MigrationSpec } from '../../../../api/migration/schema.js';
-import { MigrationRejectedError } from '../../../../api/migration/voucher.js';
+import { MigrationRejectedError } from '../../../../api/migration/signed-token.js';
 import { reconcileClusters } from '../each-cluster.js';
 import { findClaimedCluster, wasFlipped } from '../fence.js';
 import { readManagedCluster } from '../hub.js';
@@ -32,7 +32,7 @@ import {
   reconcileOrderClusters,
   findingsFromObjections,
   type OrderContext,
-} from './job.js';
+} from './order-context.js';
 
 export const SOURCE_STAGES: Record<
   AgentStage,

@@ -5,7 +5,7 @@
 import { isObject } from '../../../../api/core/json.js';
 import { HUB_KINDS, type HubObject, type ManagedCluster } from '../../../../api/migration/hub-kinds.js';
 import type { AgentStage, ClusterBundle, StageFindings } from '../../../../api/migration/messages.js';
-import { MigrationRejectedError } from '../../../../api/migration/voucher.js';
+import { MigrationRejectedError } from '../../../../api/migration/signed-token.js';
 import type { ClusterTally } from '../../../../workflows/migration/contract-steps.js';
 import type { WaitReason } from '../each-cluster.js';
 import { checkClusterProven, checkClusterSecured } from '../evidence.js';
@@ -26,7 +26,7 @@ import {
   reconcileOrderClusters,
   findingsFromObjections,
   type OrderContext,
-} from './job.js';
+} from './order-context.js';
 
 /** Time allowed for a klusterlet to notice that it is rejected. The target cannot observe its return to the source. */
 const NOTICE_MS = 10_000;

@@ -7,7 +7,7 @@ import {
   CLUSTER_ANNOTATIONS,
   klusterletConfigName,
 } from '../../../../api/migration/names.js';
-import { MigrationRejectedError } from '../../../../api/migration/voucher.js';
+import { MigrationRejectedError } from '../../../../api/migration/signed-token.js';
 import { iterateHubObjects, type HubStepContext } from '../hub.js';
 import { upsertOwnedObject } from '../own-objects.js';
 import { deleteHubObject } from '../removal.js';

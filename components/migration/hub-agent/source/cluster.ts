@@ -6,7 +6,7 @@ import {
   type ManagedCluster,
 } from '../../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS, klusterletConfigName } from '../../../../api/migration/names.js';
-import { MigrationRejectedError } from '../../../../api/migration/voucher.js';
+import { MigrationRejectedError } from '../../../../api/migration/signed-token.js';
 import type { WaitReason } from '../each-cluster.js';
 import { checkClusterReturned, checkClusterPrepared } from '../evidence.js';
 import {

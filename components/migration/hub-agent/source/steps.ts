@@ -1,5 +1,5 @@
 import { ownerMigrationUid } from '../../../../api/migration/hub-kinds.js';
-import { MigrationRejectedError, digestMigrationSpec } from '../../../../api/migration/voucher.js';
+import { MigrationRejectedError, digestMigrationSpec } from '../../../../api/migration/signed-token.js';
 import type { StepHandlers, SourceSteps } from '../../../../workflows/migration/contract-steps.js';
 import { reconcileClusters } from '../each-cluster.js';
 import { wasFlipped } from '../fence.js';

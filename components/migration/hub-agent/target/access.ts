@@ -3,12 +3,12 @@
  * automatic approval.
  */
 import { ownerMigrationUid, HUB_KINDS, type HubObject } from '../../../../api/migration/hub-kinds.js';
-import { MigrationRejectedError } from '../../../../api/migration/voucher.js';
+import { MigrationRejectedError } from '../../../../api/migration/signed-token.js';
 import { retryOnHubConflict } from '../each-cluster.js';
 import type { HubStepContext } from '../hub.js';
 import { upsertOwnedObject } from '../own-objects.js';
 import { deleteHubObject } from '../removal.js';
-import { addAutoApproveUser, removeAutoApproveUser } from './gate.js';
+import { addAutoApproveUser, removeAutoApproveUser } from './auto-approval.js';
 
 interface Account {
   namespace: string;

@@ -7,7 +7,7 @@ import {
   type ManifestWork,
 } from '../../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS } from '../../../../api/migration/names.js';
-import { MigrationRejectedError } from '../../../../api/migration/voucher.js';
+import { MigrationRejectedError } from '../../../../api/migration/signed-token.js';
 import { isAlreadyExists } from '../../../../kube/error.js';
 import type { MigrationWarning } from '../../../../workflows/migration/contract.js';
 import type { WaitReason } from '../each-cluster.js';

@@ -1,4 +1,4 @@
-import { MigrationRejectedError } from '../../../../api/migration/voucher.js';
+import { MigrationRejectedError } from '../../../../api/migration/signed-token.js';
 import type {
   ArrivalTally,
   StepHandlers,
@@ -28,7 +28,7 @@ import {
   removeClusterCopy,
   acceptIfArrived,
 } from './copy.js';
-import { findAutoApprovalBlocker } from './gate.js';
+import { findAutoApprovalBlocker } from './auto-approval.js';
 
 /** A probe that has waited longer than this reads again, so that its proof is fresh enough for the deletion. */
 const MAX_PROBE_MS = 5000;

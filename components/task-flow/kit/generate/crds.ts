@@ -3,7 +3,7 @@ import { buildCrd } from '../../../../api/core/crd.js';
 import type { KindDescriptor, PrinterColumn } from '../../../../api/core/kind-descriptor.js';
 import { cel } from '../../../../api/core/schema.js';
 import type { Kind } from '../../../../api/task-flow/kind.js';
-import { KIT_LABEL } from '../../../../api/task-flow/marks.js';
+import { KIT_LABEL } from '../../../../api/task-flow/annotations.js';
 import type { Operator } from '../../../../api/task-flow/operator.js';
 import { flowStatusSchema } from '../../../../api/task-flow/status.js';
 import type { TypedObject } from '../../../../kube/object.js';

@@ -2,7 +2,7 @@ import { stringify } from 'yaml';
 import { renderFieldReference } from '../../../../api/core/reference.js';
 import type { Operator } from '../../../../api/task-flow/operator.js';
 import { buildOperatorCrds, operatorKindDescriptors } from './crds.js';
-import { renderFlowsSection } from './picture.js';
+import { renderFlowsSection } from './flows-section.js';
 import { buildOperatorRbac } from './roles.js';
 
 const yaml = (objects: readonly object[]): string =>

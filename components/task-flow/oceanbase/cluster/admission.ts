@@ -1,6 +1,6 @@
 /** Defaulting and validation for OBCluster (F7.2). */
 import type { Resource, SpecOf, Violation } from 'drover/operator';
-import { getOceanbaseAnnotation } from '../family.js';
+import { getOceanbaseAnnotation } from '../relations.js';
 import type { OBCluster } from '../kinds/cluster.js';
 import { quantityToNumber } from '../kinds/shared.js';
 import { requireDistinct, violationUnless, requireUnchanged, rejectUnsupported } from '../rules.js';

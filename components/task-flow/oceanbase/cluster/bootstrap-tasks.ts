@@ -18,7 +18,7 @@ import {
   readPassword,
   ignoreFailures,
 } from '../database/session.js';
-import { allHaveStatus, getOceanbaseAnnotation, isViableServer, serverAddress } from '../family.js';
+import { allHaveStatus, getOceanbaseAnnotation, isViableServer, serverAddress } from '../relations.js';
 import { OBCluster, OBServer, OBZone } from '../kinds/cluster.js';
 import { claimSpec, PORTS } from '../server/manifests.js';
 

@@ -8,7 +8,7 @@ import {
   Service,
 } from 'drover/operator';
 import { connectAsSysRoot } from '../database/session.js';
-import { MAX_RETRY, NO_OP_TASK, zoneInUse } from '../family.js';
+import { MAX_RETRY, NO_OP_TASK, zoneInUse } from '../relations.js';
 import { OBCluster, OBParameter, OBZone } from '../kinds/cluster.js';
 import * as admission from './admission.js';
 import * as b from './bootstrap-tasks.js';

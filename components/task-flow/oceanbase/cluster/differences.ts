@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isGoing } from 'drover/operator';
 import type { ObjectOf, SpecOf } from 'drover/operator';
-import { storageClassesOf } from '../family.js';
+import { storageClassesOf } from '../relations.js';
 import type { OBCluster, OBParameter, OBZone } from '../kinds/cluster.js';
 import { quantityToNumber } from '../kinds/shared.js';
 

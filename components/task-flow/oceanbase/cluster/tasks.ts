@@ -2,7 +2,7 @@
 import { builders, isGoing, pending, refOf } from 'drover/operator';
 import type { Look, Pending, Ref } from 'drover/operator';
 import { connectAsSysRoot } from '../database/session.js';
-import { allHaveStatus, FINALIZERS, inheritedAnnotations } from '../family.js';
+import { allHaveStatus, FINALIZERS, inheritedAnnotations } from '../relations.js';
 import { OBCluster, OBParameter, OBServer, OBZone } from '../kinds/cluster.js';
 import { isOutdated } from '../zone/plans.js';
 import { parameterDifferences, zoneDifferences } from './differences.js';

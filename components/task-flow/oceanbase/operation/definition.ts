@@ -1,6 +1,6 @@
 import { builders, defineResource, goTo, Secret, TaskError } from 'drover/operator';
 import type { Look } from 'drover/operator';
-import { FINALIZERS, MAX_RETRY } from '../family.js';
+import { FINALIZERS, MAX_RETRY } from '../relations.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
 import { checkOperation, operationTenants } from './checks.js';
 import { onSwitchoverCut, setLogSource, switchRoles } from './switchover.js';

@@ -2,7 +2,7 @@
 import { builders, goTo, pending, TaskError } from 'drover/operator';
 import type { Attempt, Look, Pending, Step } from 'drover/operator';
 import { Database } from '../database/client.js';
-import { isClusterGone } from '../family.js';
+import { isClusterGone } from '../relations.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
 import { findTenant, isStandbyOf, logSourceLogin } from '../tenant/lookup.js';
 import { checkStandbyPair, operationTenants } from './checks.js';

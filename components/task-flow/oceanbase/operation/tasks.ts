@@ -2,7 +2,7 @@
 import { builders, goTo, pending, refOf, TaskError } from 'drover/operator';
 import type { Look } from 'drover/operator';
 import { canLogIn, ensureUser } from '../database/session.js';
-import { getOceanbaseAnnotation } from '../family.js';
+import { getOceanbaseAnnotation } from '../relations.js';
 import { API } from '../kinds/shared.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
 import { connectToTenant, findTenant, rootSecretOf, STANDBY_USER } from '../tenant/lookup.js';

@@ -18,7 +18,7 @@ import {
   isClusterGone,
   MAX_RETRY,
   ownClusterWatch,
-} from '../family.js';
+} from '../relations.js';
 import { OBServer } from '../kinds/cluster.js';
 import * as t from './tasks.js';
 

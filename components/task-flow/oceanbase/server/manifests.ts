@@ -1,6 +1,6 @@
 /** The Pod, PersistentVolumeClaims and Service of a server. */
 import type { Look, Manifest, ObjectOf, PersistentVolumeClaim, Pod, Service } from 'drover/operator';
-import { getOceanbaseAnnotation, clusterNameOf } from '../family.js';
+import { getOceanbaseAnnotation, clusterNameOf } from '../relations.js';
 import type { OBServer } from '../kinds/cluster.js';
 import { quantityToNumber } from '../kinds/shared.js';
 

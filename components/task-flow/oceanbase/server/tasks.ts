@@ -18,7 +18,7 @@ import {
   connectToOwnCluster,
   isViableServer,
   serverAddress,
-} from '../family.js';
+} from '../relations.js';
 import { OBServer } from '../kinds/cluster.js';
 import { buildServerClaims, buildServerPod, buildServerService } from './manifests.js';
 

@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { builders, defineResource, pending, Secret } from 'drover/operator';
-import { FINALIZERS, isClusterGone, MAX_RETRY, NO_OP_TASK } from '../family.js';
+import { FINALIZERS, isClusterGone, MAX_RETRY, NO_OP_TASK } from '../relations.js';
 import { OBCluster } from '../kinds/cluster.js';
 import { OBTenant } from '../kinds/tenant.js';
 import { requireUnchanged } from '../rules.js';
 import { observe } from './observe.js';
 import * as t from './tasks.js';
-import { isStandby, sourceTenantName, validate, desiredPools, desiredSettings } from './wanted.js';
+import { isStandby, sourceTenantName, validate, desiredPools, desiredSettings } from './desired.js';
 
 const { task, flow } = builders(OBTenant);
 const prepare = [t.checkTenant, t.checkPools, t.createPools];

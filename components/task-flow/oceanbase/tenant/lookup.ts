@@ -5,7 +5,7 @@ import type { Login } from '../database/client.js';
 import { connectAsSysRoot, readPassword, listRows, createSession } from '../database/session.js';
 import type { Session } from '../database/session.js';
 import type { TenantRow } from '../database/statements.js';
-import { oldestFirst } from '../family.js';
+import { oldestFirst } from '../relations.js';
 import { OBCluster } from '../kinds/cluster.js';
 import { OBTenant } from '../kinds/tenant.js';
 

@@ -1,7 +1,7 @@
 import type { Look, ShownOf } from 'drover/operator';
 import { canLogIn, ignoreFailures } from '../database/session.js';
 import type { PoolRow, TenantRow } from '../database/statements.js';
-import { getOceanbaseAnnotation } from '../family.js';
+import { getOceanbaseAnnotation } from '../relations.js';
 import type { OBTenant } from '../kinds/tenant.js';
 import { connectToTenant, hasHadRow, lookUpTenant, rejectForeignRow, rootSecretOf } from './lookup.js';
 import type { FoundTenant } from './lookup.js';

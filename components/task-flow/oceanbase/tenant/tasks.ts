@@ -22,7 +22,7 @@ import {
   rejectForeignRow,
   STANDBY_USER,
 } from './lookup.js';
-import { isStandby, poolName, sourceTenantName, desiredPools, desiredSettings } from './wanted.js';
+import { isStandby, poolName, sourceTenantName, desiredPools, desiredSettings } from './desired.js';
 
 type Context = Attempt<typeof OBTenant>;
 /** Records the pools that already existed, so that a failed creation does not delete them. */

@@ -7,7 +7,7 @@ import {
   isViableServer,
   MAX_RETRY,
   serverAddress,
-} from '../family.js';
+} from '../relations.js';
 import { OBServer, OBZone } from '../kinds/cluster.js';
 import { isOutdated, planScaleUp, planReplacement, planScaleDown } from './plans.js';
 import * as t from './tasks.js';

@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { failed, refOf } from 'drover/operator';
 import type { Look, ObjectOf, Ref, SpecOf } from 'drover/operator';
-import { getOceanbaseAnnotation, isViableServer, storageClassesOf } from '../family.js';
+import { getOceanbaseAnnotation, isViableServer, storageClassesOf } from '../relations.js';
 import { OBServer } from '../kinds/cluster.js';
 import type { OBZone } from '../kinds/cluster.js';
 

@@ -10,7 +10,7 @@ import {
   isViableServer,
   listSiblings,
   zoneInUse,
-} from '../family.js';
+} from '../relations.js';
 import { OBServer, OBZone } from '../kinds/cluster.js';
 import type { ScaleUpPlan, ReplacementPlan, ScaleDownPlan } from './plans.js';
 

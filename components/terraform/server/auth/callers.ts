@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { TERRAFORM_GROUP } from '../../../../api/terraform/kind-names.js';
 import { SERVER_AUDIENCE, type RunPin } from '../../../../api/terraform/run-pin.js';
 import type { CallerPermission, CallerReview } from '../../../../kube/caller.js';
-import type { Keyring } from '../../../../runtime/encryption/key-ring.js';
+import type { Keyring } from '../../../../runtime/encryption/keyring.js';
 import { isServerToken, verifyServerToken, type TokenBearer } from '../../shared/server-tokens.js';
 import { RequestRefused } from '../http/refusal.js';
 

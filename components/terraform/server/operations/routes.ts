@@ -38,7 +38,7 @@ import {
   revokeBody,
   syncBody,
 } from './bodies.js';
-import { parseIntegerParam, longPoll, parseWaitMs } from '../waiting.js';
+import { parseIntegerParam, longPoll, parseWaitMs } from '../long-poll.js';
 import { operationRecordOf, toStateAnswer, toOperationView } from './views.js';
 
 const MAX_SMALL_BYTES = 64 * 1024;

@@ -20,7 +20,7 @@ import { readRemoteOutputs } from './remote-outputs.js';
 import { decideSlotEnd } from './slot-end.js';
 import { mandatoryTaskGates } from '../tasks/pinned-tasks.js';
 import { findRunArtefact, findStoredPlan, readPinnedRun, readRunSnapshot, type PinnedRun } from './plans.js';
-import { findFormerWorkspace } from '../state/former.js';
+import { findFormerWorkspace } from '../state/former-workspace.js';
 
 const MAX_PIN_BYTES = 4 * 1024 ** 2;
 const MAX_SMALL_BYTES = 256 * 1024;

@@ -24,7 +24,7 @@ import { RequestRefused } from '../http/refusal.js';
 import { jsonResponse, type RouteResponse, type Route, type RouteRequest } from '../http/route.js';
 import { findStoredPlan, readPinnedRun } from '../runs/plans.js';
 import { requireRunReader, runRoutePattern } from '../runs/routes.js';
-import { longPoll, parseWaitMs } from '../waiting.js';
+import { longPoll, parseWaitMs } from '../long-poll.js';
 import { overrideBody, sentBody } from './bodies.js';
 import { toNewTask, toTaskResultView, tasksForStage, taskTokenSubject } from './pinned-tasks.js';
 

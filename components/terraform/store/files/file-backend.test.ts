@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { describeStore } from '../testing/store.suite.js';
 import { openFileBackend } from './file-backend.js';
-import { lockFolder } from './hold.js';
+import { lockFolder } from './folder-lock.js';
 import { createRecordFolder } from './records.js';
 
 const tempDirs: string[] = [];

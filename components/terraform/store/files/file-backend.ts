@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { PRIVATE_FILE, syncFolder, writeOnce } from '../../shared/durable-files.js';
 import { BlobMissing, StoreUnavailable, type StoreBackend, type BackendRecords } from '../backend.js';
-import { lockFolder, type FolderLock, type FolderLockTimes } from './hold.js';
+import { lockFolder, type FolderLock, type FolderLockTimes } from './folder-lock.js';
 import { createRecordFolder, createDurableFolder, ignoreMissingFile } from './records.js';
 
 export interface FileBackend extends StoreBackend {

@@ -1,6 +1,6 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { HOUR_MS, bytesOf, createStoreKeyring, textOf, type StoreTestEnv } from './store-rig.js';
+import { HOUR_MS, bytesOf, createStoreKeyring, textOf, type StoreTestEnv } from './store-test-env.js';
 
 /** Content tests for every store backend. */
 export function describeContents(env: StoreTestEnv): void {

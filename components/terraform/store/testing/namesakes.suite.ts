@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { type StoreTestEnv } from './store-rig.js';
+import { type StoreTestEnv } from './store-test-env.js';
 
 /** Tests of reused workspace names for every store backend. */
 export function describeNamesakes(env: StoreTestEnv): void {

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { FREE, reasonOf, runner, textOf, type StoreTestEnv } from './store-rig.js';
+import { FREE, reasonOf, runner, textOf, type StoreTestEnv } from './store-test-env.js';
 
 /** Operation tests for every store backend. */
 export function describeOperations(env: StoreTestEnv): void {

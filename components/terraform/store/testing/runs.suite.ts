@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { HOUR_MS, bytesOf, reasonOf, textOf, type StoreTestEnv } from './store-rig.js';
+import { HOUR_MS, bytesOf, reasonOf, textOf, type StoreTestEnv } from './store-test-env.js';
 
 /** Run tests for every store backend. */
 export function describeRuns(env: StoreTestEnv): void {

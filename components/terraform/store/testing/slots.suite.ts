@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { FREE, RECOVERY, reasonOf, type StoreTestEnv } from './store-rig.js';
+import { FREE, RECOVERY, reasonOf, type StoreTestEnv } from './store-test-env.js';
 
 /** Slot tests for every store backend. */
 export function describeSlots(env: StoreTestEnv): void {

@@ -7,7 +7,7 @@ import { describeRuns } from './runs.suite.js';
 import { describeSlots } from './slots.suite.js';
 import { describeTasks } from './tasks.suite.js';
 import { describeVersions } from './versions.suite.js';
-import { StoreTestEnv, type StoreLocation } from './store-rig.js';
+import { StoreTestEnv, type StoreLocation } from './store-test-env.js';
 
 /** Registers the suite. Each test gets a new store location. */
 export function describeStore(title: string, createLocation: () => Promise<StoreLocation>): void {

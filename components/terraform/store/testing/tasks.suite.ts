@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import type { NewTask } from '../tasks.js';
-import { HOUR_MS, bytesOf, reasonOf, textOf, type StoreTestEnv } from './store-rig.js';
+import { HOUR_MS, bytesOf, reasonOf, textOf, type StoreTestEnv } from './store-test-env.js';
 
 /** Run task tests for every store backend. */
 export function describeTasks(env: StoreTestEnv): void {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { NewState } from '../versions.js';
-import { FREE, HOUR_MS, reasonOf, textOf, type StoreTestEnv } from './store-rig.js';
+import { FREE, HOUR_MS, reasonOf, textOf, type StoreTestEnv } from './store-test-env.js';
 
 /** State version tests for every store backend. */
 export function describeVersions(env: StoreTestEnv): void {

@@ -1,0 +1,24 @@
+import type { VerifyAnswerOutcome, VerifyAnswerTask } from '../../../workflows/plan/contract-tasks.js';
+import { SealRejected, SealNotYetVerified, retryVerificationLater } from './task-verifier.js';
+import type { TaskVerifier } from './task-verifier.js';
+
+/**
+ * Verifies that an approval answer received by a stage came from the bridge, so that access to Temporal alone is not
+ * enough to approve anything.
+ *
+ * @throws ApplicationFailure while the run or the answer cannot be verified yet
+ */
+export async function verifyApprovalAnswer(
+  { run, stage, answer }: VerifyAnswerTask,
+  vouching: TaskVerifier,
+): Promise<VerifyAnswerOutcome> {
+  try {
+    await vouching.run(run, stage);
+    await vouching.answer(run, answer);
+    return { kind: 'vouched' };
+  } catch (error) {
+    if (error instanceof SealRejected) return { kind: 'refused', message: error.message };
+    if (error instanceof SealNotYetVerified) throw retryVerificationLater(error);
+    throw error;
+  }
+}

@@ -1,0 +1,54 @@
+import type { Command } from 'commander';
+import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
+import type { ReviewOptions } from '../work/review.js';
+
+const REVIEW_HELP = {
+  approve: {
+    summary: 'approve the pending plan of a run',
+    effect: 'The approval applies only to the plan that is shown, identified by its digest.',
+  },
+  reject: {
+    summary: 'reject the pending plan of a run',
+    effect: 'The run is canceled with reason Rejected.',
+  },
+} as const;
+
+/** `drover tf approve|reject RUN`. The reviewer is the kubeconfig's user, as authenticated by the API server. */
+export function addTfReview(tf: Command, perform: CommandRunner): void {
+  for (const answer of ['approve', 'reject'] as const) {
+    const { summary, effect } = REVIEW_HELP[answer];
+    const command = tf
+      .command(answer)
+      .summary(summary)
+      .description(`Review a plan that is waiting for approval, as the current kubeconfig user. ${effect}`)
+      .argument('<run>', 'name of the run')
+      .option('--digest <digits>', 'proceed only if the plan has this digest (at least its first 12 digits)')
+      .option('--comment <text>', 'comment to record in the status of the run');
+    if (answer === 'approve') {
+      command
+        .option(
+          '--ack <words>',
+          'WorkspaceChanged, InDoubt or both: acknowledge that the workspace changed after the plan, or that resources to be created may already exist',
+        )
+        .option('--watch', 'watch the run until it finishes');
+    }
+    command
+      .addOption(yesOption())
+      .action((run: string, options: ReviewOptions, self: Command) =>
+        perform(self, async (context) =>
+          (await import('../work/review.js')).reviewTfPlan(context, answer, run, options),
+        ),
+      );
+    addExamples(command, [
+      [`tf ${answer} network-x7k2p --comment "as agreed"`, `review the plan and ${answer} it`],
+      [
+        `tf ${answer} network-x7k2p --digest 0123456789ab --yes`,
+        'skip the confirmation prompt, but only for this exact plan',
+      ],
+      [
+        `kubectl annotate tfr network-x7k2p iac.drover.dev/${answer}="0123456789ab as agreed"`,
+        'do the same with kubectl',
+      ],
+    ]);
+  }
+}

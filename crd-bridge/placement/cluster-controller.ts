@@ -1,0 +1,138 @@
+/**
+ * The DRCluster controller. Each DRCluster has a workflow for its S3 store, fencing and MaintenanceModes (P14.2,
+ * P14.3).
+ */
+import { findRamenCondition } from '../../api/placement/control.js';
+import { isManagedClusterAvailable } from '../../api/placement/managed-objects.js';
+import {
+  DR_CLUSTER_WORK_NAME,
+  MAINTENANCE_MODE_STATES,
+  RAMEN_FINALIZERS,
+  RAMEN_LABELS,
+} from '../../api/placement/names.js';
+import type { DRCluster } from '../../api/placement/types.js';
+import type { Cacheable } from '../../kube/informer.js';
+import { taskQueues } from '../../workflows/core/contract.js';
+import {
+  clusterIdPrefix,
+  PLACEMENT_WORKFLOWS,
+  type DrClusterDesired,
+  type DrClusterUpdate,
+} from '../../workflows/placement/contract.js';
+import { createEntityController } from '../core/create-entity-controller.js';
+import type { EntityKind } from '../core/entity.js';
+import { keyOf } from '../core/object-ref.js';
+import type { Controller, WatchHandler } from '../core/controller.js';
+import { sanitizeRamenConditions, mergeRamenConditions } from './conditions.js';
+import { enqueueOnFieldChange } from './refresh-triggers.js';
+import { placementTimesOf, type PlacementControllerDeps } from './deps.js';
+import {
+  placementDigestOf,
+  labelForBackup,
+  recordPlacementEvents,
+  assertRamenStopped,
+  ramenEntityView,
+  enqueueWhenRamenStops,
+} from './ramen-entity.js';
+
+export const createDrClusterController = (deps: PlacementControllerDeps): Controller =>
+  createEntityController(deps, {
+    cache: deps.caches.clusters,
+    kind: clusterKind(deps),
+    projection: {
+      merge: (cluster, update) => mergeStatus(cluster, update as DrClusterUpdate),
+      // The schema has no field for a mark. Every update is complete, and updates for an older generation are dropped.
+      mark: () => undefined,
+      withMark: (status) => status,
+      recordable: () => false,
+      admit: () => assertRamenStopped(deps),
+      written: (cluster, report) =>
+        recordPlacementEvents(deps, cluster, report, (report.update as DrClusterUpdate).events),
+    },
+    around: async (_cluster, reconcile) => (deps.isRamenRunning() ? undefined : reconcile()),
+    watches: [enqueueWhenRamenStops(deps, deps.caches.clusters)],
+    refreshWatches: clusterRefreshTriggers(deps),
+  });
+
+function clusterKind(deps: PlacementControllerDeps): EntityKind<DRCluster> {
+  return {
+    words: { one: 'DRCluster', several: 'DRClusters' },
+    workflowType: PLACEMENT_WORKFLOWS.cluster,
+    taskQueue: taskQueues(deps.cluster).worker,
+    idPrefix: clusterIdPrefix(deps.cluster),
+    finalizer: RAMEN_FINALIZERS.drCluster,
+    actsWhileDeleting: true,
+    retiresUnstarted: true,
+    // Adoption is always safe: the workflow has no state that is not on the hub, and the workflow in the other Temporal
+    // service can no longer write.
+    view: (cluster) => ({
+      ...ramenEntityView(cluster, RAMEN_FINALIZERS.drCluster),
+      observed: observedGenerationOf(cluster),
+      adopt: true,
+    }),
+    desired: ({ spec }) => ({
+      spec: {
+        ...spec,
+        digest: placementDigestOf(spec),
+        times: placementTimesOf(deps.config),
+      } satisfies DrClusterDesired,
+    }),
+    async prepareStart(cluster) {
+      await labelForBackup(deps, deps.caches.clusters, cluster);
+      return { kind: 'start' };
+    },
+    withEnd: () => undefined,
+    held(cluster, reason, message) {
+      deps.events.record(cluster, { type: 'Warning', reason, action: 'Reconcile', message });
+      return Promise.resolve();
+    },
+  };
+}
+
+const observedGenerationOf = (cluster: DRCluster): number =>
+  findRamenCondition(cluster, 'Validated')?.observedGeneration ?? 0;
+
+function mergeStatus(cluster: DRCluster, update: DrClusterUpdate): DRCluster['status'] {
+  if (update.observedGeneration < observedGenerationOf(cluster)) return undefined;
+  const { metadata, status } = cluster;
+  return {
+    phase: update.phase ?? status?.phase,
+    conditions: mergeRamenConditions(status?.conditions, update.conditions, new Date().toISOString()),
+    maintenanceModes: update.maintenanceModes.map((mode) => ({
+      ...mode,
+      state: MAINTENANCE_MODE_STATES.find((state) => state === mode.state) ?? 'Unknown',
+      conditions: sanitizeRamenConditions(mode.conditions, metadata.creationTimestamp ?? ''),
+    })),
+  };
+}
+
+function clusterRefreshTriggers(deps: PlacementControllerDeps): WatchHandler[] {
+  const { clusters, decisions, managed, policies, views, works } = deps.caches;
+  const fencing = (): string[] =>
+    clusters
+      .list()
+      .filter(({ status }) => status?.phase === 'Fencing' || status?.phase === 'Unfencing')
+      .map(keyOf);
+  const affectedKeys = ({ metadata: { name, namespace = '', labels = {} } }: Cacheable): string[] => {
+    if (name === DR_CLUSTER_WORK_NAME || RAMEN_LABELS.maintenanceModes in labels) return [`/${namespace}`];
+    // The objects of a fence are in the peer's namespace.
+    return /-nf-(mw|mcv)$/.test(name) ? clusters.list().map(keyOf) : [];
+  };
+  return [
+    enqueueWhenRamenStops(deps, clusters),
+    enqueueOnFieldChange(works, ({ metadata, status }) => [metadata.generation, status], affectedKeys),
+    enqueueOnFieldChange(views, ({ metadata }) => metadata.resourceVersion, affectedKeys),
+    enqueueOnFieldChange(
+      clusters,
+      ({ metadata }) => [metadata.annotations, metadata.generation],
+      (cluster) => [keyOf(cluster)],
+    ),
+    enqueueOnFieldChange(
+      policies,
+      ({ spec }) => spec.drClusters,
+      ({ spec }) => spec.drClusters.map((name) => `/${name}`),
+    ),
+    enqueueOnFieldChange(managed, isManagedClusterAvailable, (cluster) => [keyOf(cluster), ...fencing()]),
+    enqueueOnFieldChange(decisions, ({ status }) => status?.decisions, fencing),
+  ];
+}

@@ -1,0 +1,259 @@
+/**
+ * The changes on the hub that send a refresh signal to a DRPlacementControl's workflow (P11.1). Syncs after the first,
+ * and views recreated with the same result, do not count. An idle workflow therefore stays asleep, and a workflow that
+ * recreates a view does not trigger itself.
+ */
+import {
+  findRamenCondition,
+  primaryClusterOf,
+  isDrpcIdle,
+  vrgNamespaceOf,
+} from '../../api/placement/control.js';
+import {
+  isManagedClusterAvailable,
+  isVrg,
+  objectsInList,
+  viewState,
+  vrgInWork,
+} from '../../api/placement/managed-objects.js';
+import {
+  DECISION_MANAGER,
+  placementDecisionName,
+  PLACEMENT_ANNOTATIONS,
+  RAMEN_ANNOTATIONS,
+  RAMEN_LABELS,
+  vrgViewName,
+  vrgWorkName,
+} from '../../api/placement/names.js';
+import { recordedPlanOf } from '../../api/placement/recorded-plan.js';
+import { compareFencingTokens } from '../../api/placement/token.js';
+import type {
+  DRPlacementControl,
+  ManagedClusterView,
+  ManifestWork,
+  PlacementDecision,
+} from '../../api/placement/types.js';
+import type { Cacheable, Change, Informer } from '../../kube/informer.js';
+import { keyOf } from '../core/object-ref.js';
+import { getCachedObject, enqueueOn, type WatchHandler } from '../core/controller.js';
+import type { PlacementCaches } from './caches.js';
+import { drpcStatusSequence } from './control-status.js';
+import type { PlacementControllerDeps } from './deps.js';
+import { placementDigestOf, enqueueWhenRamenStops } from './ramen-entity.js';
+
+/** A view that has been missing for this long is not being recreated. */
+const VIEW_GONE_MS = 5000;
+
+/**
+ * Returns the key of the DRPlacementControl in the owner annotations of a ManifestWork, view or Placement, if any
+ * (P1.5).
+ */
+export function drpcOwnerKeys(object: Cacheable | undefined): string[] {
+  const { [RAMEN_ANNOTATIONS.drpcName]: name, [RAMEN_ANNOTATIONS.drpcNamespace]: namespace } =
+    object?.metadata.annotations ?? {};
+  return name === undefined || namespace === undefined ? [] : [`${namespace}/${name}`];
+}
+
+/** Like {@link enqueueOn}, but ignores the objects in the initial list when the bridge starts. */
+const onLiveChange = <T extends Cacheable>(
+  cache: Informer<T>,
+  keys: (change: Change<T>) => string[],
+): WatchHandler => ({
+  connect(queue) {
+    let isListed = false;
+    enqueueOn(cache, (change) => (isListed ? keys(change) : [])).connect(queue);
+    isListed = true;
+  },
+});
+
+/** Enqueues keys when an object is added or deleted, or when the selected part of it changes. */
+export const enqueueOnFieldChange = <T extends Cacheable>(
+  cache: Informer<T>,
+  part: (object: T) => unknown,
+  keys: (object: T) => string[],
+): WatchHandler =>
+  onLiveChange(cache, (change) =>
+    change.kind === 'set' &&
+    change.previous !== undefined &&
+    placementDigestOf([part(change.previous)]) === placementDigestOf([part(change.object)])
+      ? []
+      : keys(change.object),
+  );
+
+const keysWhere = ({ controls }: PlacementCaches, test: (control: DRPlacementControl) => boolean): string[] =>
+  controls.list().filter(test).map(keyOf);
+
+const usesCluster = ({ policies }: PlacementCaches, control: DRPlacementControl, cluster: string): boolean =>
+  (
+    policies.get(undefined, control.spec.drPolicyRef.name ?? '')?.spec.drClusters ??
+    recordedPlanOf(control)?.clusters
+  )?.includes(cluster) === true;
+
+/** Enqueues a managed cluster's placements when it becomes unavailable or available again. */
+export const enqueueOnAvailabilityChange = (
+  caches: PlacementCaches,
+  test: (control: DRPlacementControl) => boolean = () => true,
+): WatchHandler =>
+  enqueueOnFieldChange(caches.managed, isManagedClusterAvailable, ({ metadata }) =>
+    keysWhere(caches, (control) => test(control) && usesCluster(caches, control, metadata.name)),
+  );
+
+/** All the watch handlers that send a workflow a refresh signal. */
+export function drpcRefreshTriggers(deps: PlacementControllerDeps): WatchHandler[] {
+  const { caches } = deps;
+  const isBusy = (control: DRPlacementControl): boolean => !isDrpcIdle(control);
+  const placedBy = (namespace: string | undefined, name: string | undefined): string[] =>
+    keysWhere(
+      caches,
+      ({ metadata, spec }) => metadata.namespace === namespace && spec.placementRef.name === name,
+    );
+  return [
+    // Also fires when this bridge starts, to catch up on changes that no bridge was watching.
+    enqueueWhenRamenStops(
+      deps,
+      caches.controls,
+      (control) => isBusy(control) || !appearsConsistent(caches, control),
+    ),
+    enqueueOnAvailabilityChange(caches, isBusy),
+    viewRefreshTrigger(caches),
+    onLiveChange(caches.works, (change) => (isOwnWrite(change) ? [] : drpcOwnerKeys(change.object))),
+    onLiveChange(caches.decisions, (change) => {
+      const { object, previous = object } = change.kind === 'gone' ? { object: change.object } : change;
+      const names = new Set(
+        [object, previous].map(({ metadata }) => metadata.labels?.[RAMEN_LABELS.placement]),
+      );
+      if (names.size === 1 && !isExternalDecisionChange(change)) return [];
+      return [...names].flatMap((name) => placedBy(object.metadata.namespace, name));
+    }),
+    enqueueOnFieldChange(
+      caches.placements,
+      ({ metadata }) => [metadata.annotations, metadata.finalizers],
+      ({ metadata }) => placedBy(metadata.namespace, metadata.name),
+    ),
+    enqueueOnFieldChange(
+      caches.policies,
+      ({ spec, status }) => [spec, status],
+      ({ metadata }) => keysWhere(caches, ({ spec }) => spec.drPolicyRef.name === metadata.name),
+    ),
+    enqueueOnFieldChange(
+      caches.clusters,
+      ({ status }) => status,
+      ({ metadata }) =>
+        keysWhere(caches, (control) => isBusy(control) && usesCluster(caches, control, metadata.name)),
+    ),
+    onLiveChange(caches.controls, (change) => {
+      // Revalidate placements that may have been rejected because of a conflict with the deleted one.
+      if (change.kind === 'gone')
+        return keysWhere(
+          caches,
+          (control) => findRamenCondition(control, 'Available')?.reason === 'ValidationFailed',
+        );
+      const { object, previous = object } = change;
+      return wasRolledBack(object, previous) ? [keyOf(object)] : [];
+    }),
+  ];
+}
+
+/** Whether the hub was restored to an older spec, or to a point before a plan ended. */
+function wasRolledBack(control: DRPlacementControl, previous: DRPlacementControl): boolean {
+  if ((control.metadata.generation ?? 0) < (previous.metadata.generation ?? 0)) return true;
+  const [plan, before] = [recordedPlanOf(control), recordedPlanOf(previous)];
+  return before?.done !== undefined && plan?.done === undefined && plan?.plan === before.plan;
+}
+
+/** The workflow already knows its own writes, and an agent's acknowledgment proves nothing (P3.6). */
+function isOwnWrite(change: Change<ManifestWork>): boolean {
+  if (change.kind === 'gone') return false;
+  const { object, previous = object } = change;
+  if (object.metadata.deletionTimestamp !== previous.metadata.deletionTimestamp) return false;
+  if (object.metadata.generation === previous.metadata.generation) return true;
+  const tokenOf = (work: ManifestWork): string | undefined =>
+    vrgInWork(work)?.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
+  return compareFencingTokens(tokenOf(object), tokenOf(previous)) > 0;
+}
+
+/** The workflow already knows the decisions that it wrote, unless a hub restore brought back older ones. */
+function isExternalDecisionChange(change: Change<PlacementDecision>): boolean {
+  if (change.kind === 'gone' || change.previous === undefined) return true;
+  const { object, previous } = change;
+  if (placementDigestOf([object.status?.decisions]) === placementDigestOf([previous.status?.decisions]))
+    return false;
+  const tokenOf = ({ metadata }: PlacementDecision): string | undefined =>
+    metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
+  const managers = (object.metadata.managedFields ?? []).map(({ manager }) => manager);
+  // A writer that only removes a field does not appear as a field manager.
+  if (object.status?.decisions === undefined) return true;
+  return managers.join() !== DECISION_MANAGER || compareFencingTokens(tokenOf(object), tokenOf(previous)) < 0;
+}
+
+function viewRefreshTrigger({ controls, views }: PlacementCaches): WatchHandler {
+  return {
+    connect(queue) {
+      const digests = new Map(views.list().map((view) => [keyOf(view), viewDigest(view)]));
+      views.onChange(({ kind, object }) => {
+        const key = keyOf(object);
+        const [owner] = drpcOwnerKeys(object);
+        if (owner === undefined) return;
+        if (kind === 'gone') {
+          setTimeout(() => {
+            if (getCachedObject(views, key) !== undefined) return;
+            digests.delete(key);
+            if (getCachedObject(controls, owner) !== undefined) queue.add(owner);
+          }, VIEW_GONE_MS).unref();
+          return;
+        }
+        const digest = viewDigest(object);
+        if (digest === undefined || digests.get(key) === digest) return;
+        digests.set(key, digest);
+        queue.add(owner);
+      });
+    },
+  };
+}
+
+/** Returns a digest of the view fields that steps read, or undefined while the view has no result. */
+function viewDigest(view: ManagedClusterView): string | undefined {
+  const state = viewState(view);
+  if (state === 'processing') return undefined;
+  const vrg = view.status?.result;
+  if (state !== 'found' || !isVrg(vrg)) return state;
+  const { metadata, status } = vrg;
+  return placementDigestOf([
+    [metadata.uid, metadata.generation, metadata.annotations, metadata.deletionTimestamp],
+    [
+      status?.state,
+      status?.observedGeneration,
+      status?.prepareForFinalSyncComplete,
+      status?.finalSyncComplete,
+      status?.lastGroupSyncTime === undefined,
+    ],
+    objectsInList(status?.conditions).map((one) => [one.type, one.status, one.observedGeneration]),
+    objectsInList(status?.protectedPVCs).map((one) => [one.storageClassName, one.replicationID]),
+  ]);
+}
+
+/** Whether the hub objects match what is expected of an idle placement. */
+function appearsConsistent(
+  { decisions, views, works }: PlacementCaches,
+  control: DRPlacementControl,
+): boolean {
+  const { name, namespace } = control.metadata;
+  const home = primaryClusterOf(control);
+  const vrgNamespace = vrgNamespaceOf(control);
+  const placed = decisions.get(namespace, placementDecisionName(control.spec.placementRef.name ?? ''))?.status
+    ?.decisions;
+  const isConsistentOn = (cluster: string): boolean => {
+    const view = views.get(cluster, vrgViewName(name, vrgNamespace));
+    const state = vrgInWork(works.get(cluster, vrgWorkName(name, vrgNamespace)))?.spec.replicationState;
+    return (
+      view !== undefined &&
+      viewState(view) === 'found' &&
+      state === (cluster === home ? 'primary' : 'secondary')
+    );
+  };
+  return (
+    drpcStatusSequence(control, Date.now()) !== undefined &&
+    placed?.map(({ clusterName }) => clusterName).join() === home &&
+    recordedPlanOf(control)?.clusters.every(isConsistentOn) === true
+  );
+}

@@ -1,0 +1,241 @@
+/** The bridge's controllers for the DR plan kinds. */
+import { activityInfo } from '@temporalio/activity';
+import { parseCancelAnnotation } from '../../api/core/cancel.js';
+import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
+import { isTerminalExecution } from '../../api/core/phase.js';
+import type { DRPolicy } from '../../api/plan/schema/policy.js';
+import type { DRPlan, DRWorkflow } from '../../api/plan/types.js';
+import type { Informer } from '../../kube/informer.js';
+import type { QueueRank } from '../core/queue.js';
+import { keyOf } from '../core/object-ref.js';
+import { enqueueOn } from '../core/controller.js';
+import type { KindReview, Controller, Sweep, WatchHandler } from '../core/controller.js';
+import { createRunController } from '../core/create-run-controller.js';
+import type { Services } from '../core/services.js';
+import { createStatusController } from '../core/status-controller.js';
+import type { ActionRuns } from '../terraform/action-runs.js';
+import { createExecutionKind } from './kinds/dr-plan-execution.js';
+import { createPlanKind } from './kinds/dr-plan.js';
+import type { PlanKind } from './kinds/dr-plan.js';
+import { createWorkflowKind } from './kinds/dr-workflow.js';
+import { isPlanLockHeldBy } from './lock/plan-state.js';
+import { withCompletionMetrics } from './metrics/counting-writer.js';
+import { createPlanMetrics } from './metrics/plan-metrics.js';
+import type { PlanMetrics } from './metrics/plan-metrics.js';
+import { createNestedPlans } from './nested/nested-plans.js';
+import { createParentRefreshHandler } from './nested/refresh-parent.js';
+import { createRetentionSweep } from './retention/retention-sweep.js';
+import { createSnapshotSweep } from './retention/snapshot-sweep.js';
+import { createPlanAuthorizer } from './review/authorizer.js';
+import { createPlanAdmissionRules } from './review/rules.js';
+import { drSettings } from './settings.js';
+import { createExecutionStarts } from './start/starts.js';
+import { createSnapshotStore } from './start/snapshot-store.js';
+import { createCallerVerifier } from './start/caller-verifier.js';
+import type { CallerVerifier } from './start/caller-verifier.js';
+import { createFinalizerSweep } from './status/finalizer.js';
+import { createPlanMirror } from './status/mirror.js';
+import { createPlanMirrorHandler } from './status/mirror-handler.js';
+import { createMirrorPace } from './status/pace.js';
+import { trimExecution } from './status/stub.js';
+import { createUnfinishedActivity } from './status/unfinished.js';
+import type { CachedExecution, DrDeps } from './types.js';
+
+/** At most ten finished executions are deleted per second. */
+const RETENTION_PACE_MS = 100;
+/** Number of sweeps for unused snapshots within one snapshot retention period. */
+const SNAPSHOT_SWEEPS_PER_PERIOD = 6;
+/** At most twenty finalizers left behind by a crash or an earlier release are removed per second. */
+const FINALIZER_PACE_MS = 50;
+const FINALIZER_INTERVAL_MS = 30_000;
+/** Delay before reconciling a plan whose lock holder has finished. Most runs have released the lock by then. */
+const LOCK_CHECK_DELAY_MS = 1000;
+
+/**
+ * Creates the controllers for workflows, plans, executions and policies.
+ *
+ * @param actionRuns creates TerraformRuns for Terraform actions
+ */
+export function createPlanControllers(services: Services, actionRuns: ActionRuns): Controller[] {
+  const policies = services.cache<DRPolicy>({ apiVersion: API_VERSION, kind: 'DRPolicy' });
+  const metrics = createPlanMetrics(services.metrics.registry);
+  const deps = buildDependencies(services, policies, metrics);
+  const { caches } = deps;
+  metrics.watch(caches);
+  const workflows = createWorkflowKind(deps);
+  const plans = createPlanKind(deps, workflows);
+  const executions = createExecutionKind(deps, createExecutionStarts(deps));
+  const verifier = createCallerVerifier({
+    ...deps,
+    caller: () => activityInfo().workflowExecution,
+    show: (execution, { reason, message }) => executions.held(execution, reason, message),
+    acceptUnsealedUntil: services.config['accept-unsealed-until'],
+  });
+  // All kinds share one set of admission rules, created on first use.
+  let rules: KindReview | undefined;
+  const review = (): KindReview => (rules ??= createPlanAdmissionRules(deps, { workflows, plans }));
+
+  return [
+    createStatusController(services, {
+      cache: caches.workflows,
+      reconcile: async (workflow) => {
+        await workflows.reconcile(workflow);
+        return undefined;
+      },
+      watches: [enqueueOn(caches.plans, (change) => workflows.planChanged(change).map(keyOf))],
+      review,
+    }),
+    createStatusController(services, {
+      cache: caches.plans,
+      reconcile: (plan) => plans.reconcile(plan),
+      onDeleted: (plan) => {
+        plans.gone(plan);
+      },
+      watches: planWatchHandlers(deps, plans, policies),
+      review,
+    }),
+    createRunController(services, {
+      cache: caches.executions,
+      kind: executions,
+      mirror: createPlanMirrorHandler({ mirror: createPlanMirror(deps), verifier }),
+      quietMs: () => deps.pace().beginMs,
+      rank: queueRankOf,
+      watches: [enqueueOnPlanChange(deps), refreshParentOnChange(deps)],
+      activities: createActivities(deps, verifier, actionRuns),
+      sweeps: createSweeps(services, deps, metrics),
+      review,
+    }),
+    { cache: policies, review },
+  ];
+}
+
+function buildDependencies(
+  services: Services,
+  policies: Informer<DRPolicy>,
+  planMetrics: PlanMetrics,
+): DrDeps {
+  const { kube, config, metrics, cache } = services;
+  const caches: DrDeps['caches'] = {
+    workflows: cache<DRWorkflow>({ apiVersion: API_VERSION, kind: 'DRWorkflow' }),
+    plans: cache<DRPlan>({ apiVersion: API_VERSION, kind: 'DRPlan' }),
+    executions: cache<CachedExecution>({
+      apiVersion: API_VERSION,
+      kind: 'DRPlanExecution',
+      trim: trimExecution,
+    }),
+  };
+  return {
+    ...services,
+    writer: withCompletionMetrics(services.writer, planMetrics),
+    caches,
+    snapshots: createSnapshotStore(kube, metrics.onWrite),
+    pace: createMirrorPace(caches.executions, {
+      beginMs: config['mirror-begin'],
+      stepsPerSecond: config['mirror-rate'],
+    }),
+    settings: drSettings(config),
+    policies: () => policies.list(),
+  };
+}
+
+/** A plan depends on its workflows, its nested plans, the policies and its lock holder. */
+function planWatchHandlers(
+  { caches }: DrDeps,
+  plans: PlanKind,
+  policies: Informer<DRPolicy>,
+): WatchHandler[] {
+  return [
+    enqueueOn(caches.workflows, (change) => {
+      const { namespace = '', name, generation } = change.object.metadata;
+      const isSame = change.kind === 'set' && change.previous?.metadata.generation === generation;
+      return isSame ? [] : plans.workflowChanged({ namespace, name }).map(keyOf);
+    }),
+    enqueueOn(policies, () => plans.policyChanged().map(keyOf)),
+    enqueueOn(caches.plans, (change) => plans.planChanged(change).map(keyOf)),
+    enqueueOn(
+      caches.executions,
+      ({ kind, object }) => {
+        if (kind === 'set' && !isTerminalExecution(object.status?.phase)) return [];
+        const { name, uid = '', namespace } = object.metadata;
+        const plan = caches.plans.get(namespace, object.spec?.planRef);
+        const isHeld = plan !== undefined && isPlanLockHeldBy(plan.status?.currentExecution, { name, uid });
+        return isHeld ? [keyOf(plan)] : [];
+      },
+      { afterMs: LOCK_CHECK_DELAY_MS },
+    ),
+  ];
+}
+
+/** When a plan changes, enqueues its executions that have not started yet. */
+function enqueueOnPlanChange({ caches }: DrDeps): WatchHandler {
+  const waiting = new Map<string, Set<string>>();
+  return {
+    connect(queue) {
+      caches.executions.onChange(({ kind, object }) => {
+        const key = keyOf(object);
+        const planKey = `${object.metadata.namespace ?? ''}/${object.spec?.planRef}`;
+        const isPending =
+          kind === 'set' &&
+          !isTerminalExecution(object.status?.phase) &&
+          object.status?.temporal === undefined;
+        const keys = waiting.get(planKey);
+        if (isPending) waiting.set(planKey, (keys ?? new Set()).add(key));
+        else if (keys?.delete(key) === true && keys.size === 0) waiting.delete(planKey);
+      });
+      caches.plans.onChange(({ object }) => {
+        for (const key of waiting.get(keyOf(object)) ?? []) queue.add(key);
+      });
+    },
+  };
+}
+
+/** When a nested execution changes, sends the refresh signal to its parent run. */
+function refreshParentOnChange(deps: DrDeps): WatchHandler {
+  return {
+    connect() {
+      deps.caches.executions.onChange(createParentRefreshHandler(deps));
+    },
+  };
+}
+
+function createActivities(deps: DrDeps, verifier: CallerVerifier, actionRuns: ActionRuns): object {
+  const authority = createPlanAuthorizer(deps.kube, deps.settings.authorization);
+  return {
+    ...createUnfinishedActivity({ runs: deps.runs, verifier }),
+    ...createNestedPlans({ ...deps, verifier, authority, actionRuns }),
+  };
+}
+
+function createSweeps({ config, gate }: Services, deps: DrDeps, metrics: PlanMetrics): Sweep[] {
+  const mayAct = (): boolean => gate.closed() === undefined;
+  return [
+    createRetentionSweep(deps, {
+      defaults: {
+        ...(config['history-limit'] !== undefined && { historyLimit: config['history-limit'] }),
+        ...(config['ttl-after-finished'] !== undefined && { ttlMs: config['ttl-after-finished'] }),
+      },
+      intervalMs: config['retention-interval'],
+      paceMs: RETENTION_PACE_MS,
+      mayAct,
+      metrics: metrics.retention,
+    }),
+    createSnapshotSweep(deps, {
+      unusedMs: config['snapshot-unused'],
+      intervalMs: config['snapshot-unused'] / SNAPSHOT_SWEEPS_PER_PERIOD,
+      paceMs: RETENTION_PACE_MS,
+      mayAct,
+    }),
+    createFinalizerSweep(deps, { intervalMs: FINALIZER_INTERVAL_MS, paceMs: FINALIZER_PACE_MS, mayAct }),
+  ];
+}
+
+/**
+ * Canceled and deleted executions come first because a user is waiting for them to end, then running ones, then new
+ * ones.
+ */
+function queueRankOf({ metadata, status }: CachedExecution): QueueRank {
+  if (metadata.deletionTimestamp !== undefined || parseCancelAnnotation(metadata.annotations) !== undefined)
+    return 0;
+  const isNew = status?.temporal === undefined && metadata.annotations?.[ANNOTATIONS.nestedIn] === undefined;
+  return isNew ? 2 : 1;
+}

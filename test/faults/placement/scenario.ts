@@ -1,0 +1,69 @@
+/**
+ * The scenario that one application runs while faults are injected. Invariants and volume data are checked after every
+ * move.
+ */
+import { findRamenCondition } from '../../../api/placement/control.js';
+import type { TestApplication } from '../../placement/support/application.js';
+import type { SimClusterName } from '../../placement/support/environment.js';
+import type { Random } from '../random.js';
+
+/** @returns the cluster that must be the primary afterwards */
+type Move = (app: TestApplication, primary: SimClusterName, peer: SimClusterName) => Promise<SimClusterName>;
+
+const MOVES: Record<string, Move> = {
+  async failover(app, _primary, peer) {
+    await app.failOver(peer);
+    return peer;
+  },
+  async relocate(app, _primary, peer) {
+    await app.relocate(peer);
+    return peer;
+  },
+  async stay(app, primary) {
+    await app.failOver(primary);
+    return primary;
+  },
+  async turn(app, primary, peer) {
+    await app.relocate(peer);
+    await app.until(
+      (now) => findRamenCondition(now, 'PeerReady')?.observedGeneration === now.metadata.generation,
+    );
+    await app.relocate(primary);
+    return primary;
+  },
+  async 'test and revert'(app, primary, peer) {
+    const { action = null, failoverCluster = null } = (await app.get())?.spec ?? {};
+    await app.test(peer);
+    await app.patch({ spec: { action, failoverCluster, dryRun: null } });
+    return primary;
+  },
+  async 'test and promote'(app, _primary, peer) {
+    await app.test(peer);
+    await app.failOver(peer);
+    return peer;
+  },
+};
+
+/**
+ * Deploys an application, runs moves in random order until they are done or the signal aborts, and then deletes it.
+ *
+ * @throws Error if an invariant is violated or a move does not finish
+ */
+export async function runPlacementScenario(
+  app: TestApplication,
+  { random, signal, done }: { random: Random; signal: AbortSignal; done: (what: string) => void },
+): Promise<void> {
+  await app.deploy({ storageClass: random.pick(['regional', 'regional-mode']) });
+  done('deploy');
+  let primary: SimClusterName = 'east';
+  for (const [name, move] of random.shuffle(Object.entries(MOVES)).slice(random.int(4))) {
+    if (signal.aborted) break;
+    primary = await move(app, primary, primary === 'east' ? 'west' : 'east');
+    await app.waitUntilIdleOn(primary);
+    done(name);
+  }
+  await app.remove();
+  const violations = app.violations();
+  if (violations.length > 0) throw new Error(violations.join('; '));
+  done('delete');
+}
