@@ -114,7 +114,7 @@ export const ALLOWED_IMPORTS = {
 const SANDBOX_API = [
   'core/(duration|graph|group|json|phase|schema|sha256|trace-context)',
   'placement/(control|names|recorded-plan|requests|token)',
-  'migration/(messages|names|schema|stages|voucher)',
+  'migration/(messages|names|schema|signed-token|stages)',
   'plan/(progress|types)',
   'plan/actions/(approval-answers|default-retry|step-input|traits)',
   'plan/order/(hooks|nesting)',
@@ -141,7 +141,7 @@ export const SPECIFIER_RULES = [
   {
     files: /^workflows\//,
     except: [],
-    imports: /^(?!.*\/api\/(core\/schema|migration\/(schema|voucher))\.js$)/,
+    imports: /^(?!.*\/api\/(core\/schema|migration\/(schema|signed-token))\.js$)/,
     types: false,
     message: 'Workflow code may import only the types of this file.',
   },

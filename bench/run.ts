@@ -8,7 +8,7 @@ import type { Load, Versions } from './lib/machine.js';
 import { canMeasureUsage } from './lib/processes.js';
 import type { BenchProgress } from './lib/progress.js';
 import { startRecorder } from './lib/recorder.js';
-import { openEmbedded } from './lib/embedded.js';
+import { openLocalEnvironment } from './lib/local-environment.js';
 import { openExternalSystem } from './lib/system.js';
 import type { System } from './lib/system.js';
 import type { BenchOptions } from './options.js';
@@ -124,7 +124,7 @@ async function openSystem({ options, peer, progress, seen }: RunContext): Promis
   const { kubeconfig } = options;
   const system =
     kubeconfig === undefined
-      ? await openEmbedded({ ...options, controller: peer.name === 'drover', progress })
+      ? await openLocalEnvironment({ ...options, controller: peer.name === 'drover', progress })
       : await openExternalSystem({ ...options, kubeconfig });
   try {
     seen.versions ??= await readVersions(system);

@@ -43,7 +43,7 @@ export interface KubeList<T> {
   bytes?: number;
 }
 
-/** The identity to impersonate (docs/plans/permissions.md#whom-actions-act-as). */
+/** The identity to impersonate (docs/plans/permissions.md#the-identity-of-actions). */
 export interface Impersonation {
   user: string;
   groups?: string[];

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { withLock } from '../runtime/file-lock.js';
 import { describeSystemError } from './data-dir.js';
 import { cacheDir } from './paths.js';
-import type { Progress } from './progress.js';
+import type { LocalProgress } from './progress.js';
 
 /** Another process may be building. This is the longest that a cold build takes on a slow machine. */
 const LOCK_TIMEOUT_MS = 60 * 60 * 1000;
@@ -12,7 +12,7 @@ const LOCK_TIMEOUT_MS = 60 * 60 * 1000;
 /** Runs `work` as the only writer of the cache, after removing the temporary directories of interrupted writers. */
 export async function withCacheLock<T>(
   env: NodeJS.ProcessEnv,
-  progress: Progress,
+  progress: LocalProgress,
   work: () => Promise<T>,
 ): Promise<T> {
   const cache = cacheDir(env);

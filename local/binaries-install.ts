@@ -29,13 +29,13 @@ import {
 import { programFromWheel } from './binaries-wheel.js';
 import type { Downloader } from './download.js';
 import { cacheDir } from './paths.js';
-import { awaitAllOrThrow, type Progress, withProgress } from './progress.js';
+import { awaitAllOrThrow, type LocalProgress, withProgress } from './progress.js';
 import { wheelPackages } from './versions.js';
 
 /** The dependencies and constraints of an installation. */
 export interface InstallContext {
   downloader: Downloader;
-  progress: Progress;
+  progress: LocalProgress;
   env: NodeJS.ProcessEnv;
   atLeast: MinimumVersions;
 }
@@ -177,7 +177,7 @@ async function download(
   { progress, env }: InstallContext,
 ): Promise<void> {
   let received = 0;
-  const withSize: Progress = (event) =>
+  const withSize: LocalProgress = (event) =>
     progress(
       event.kind === 'busy' && received > 0
         ? { ...event, message: `${event.message}: ${(received / 1e6).toFixed(0)} MB` }

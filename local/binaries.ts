@@ -16,7 +16,7 @@ import {
 } from './binaries-lookup.js';
 import { createDownloader } from './download.js';
 import { cacheDir } from './paths.js';
-import type { Progress } from './progress.js';
+import type { LocalProgress } from './progress.js';
 import { versions } from './versions.js';
 
 /** The requested binaries and their locations. */
@@ -24,7 +24,7 @@ export type Programs<Name extends ProgramName> = Record<Name, FoundProgram>;
 
 export interface FindProgramsOptions<Name extends ProgramName> {
   names: readonly Name[];
-  progress: Progress;
+  progress: LocalProgress;
   env?: NodeJS.ProcessEnv;
   /** The versions that wrote the data that the binaries will open. Older binaries are neither used nor installed. */
   atLeast?: MinimumVersions;
@@ -88,7 +88,7 @@ function rejectDowngrade(missing: readonly ProgramName[], atLeast: MinimumVersio
  * @throws Error that explains what to install
  */
 export async function buildOpenTofu(options: {
-  progress: Progress;
+  progress: LocalProgress;
   env?: NodeJS.ProcessEnv;
 }): Promise<string> {
   const { progress, env = process.env } = options;

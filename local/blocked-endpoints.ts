@@ -7,7 +7,7 @@ const CODEC_PORT = 8234;
 /** The endpoints of a data directory that actions must not reach, as `HOST:PORT`. */
 export interface BlockedEndpoints {
   /** Whether the cluster is the embedded one, where actions may reach loopback except for these endpoints. */
-  isEmbeddedCluster: boolean;
+  isLocalCluster: boolean;
   temporal: string;
   temporalUi: string | undefined;
   workerPorts: number[];
@@ -21,7 +21,7 @@ export async function readBlockedEndpoints(dataDir: string): Promise<BlockedEndp
   const { ports, mode } = state;
   const temporal = mode.temporal === 'embedded' ? `127.0.0.1:${ports.temporal}` : mode.temporal;
   return {
-    isEmbeddedCluster: mode.cluster === 'embedded',
+    isLocalCluster: mode.cluster === 'embedded',
     temporal,
     workerPorts: [ports.workerHealth, ports.workerMetrics].filter((port) => port !== undefined),
     ...listBlockedEndpoints({ ports, temporal }),
@@ -34,13 +34,13 @@ export function listBlockedEndpoints(options: {
   temporal: string;
 }): Pick<BlockedEndpoints, 'never' | 'temporalUi'> {
   const { ports, temporal } = options;
-  const isEmbeddedTemporal = temporal === `127.0.0.1:${ports.temporal}`;
+  const isLocalTemporal = temporal === `127.0.0.1:${ports.temporal}`;
   const ownPorts = (Object.keys(ports) as PortName[]).filter(
-    (port) => port !== 'apiserver' && (isEmbeddedTemporal || !port.startsWith('temporal')),
+    (port) => port !== 'apiserver' && (isLocalTemporal || !port.startsWith('temporal')),
   );
   const codecs = [CODEC_PORT, Number(process.env.DROVER_CODEC_PORT)].filter((port) => port > 0);
   return {
     never: [...ownPorts.map((port) => ports[port]), ...codecs].map((port) => `127.0.0.1:${port}`),
-    temporalUi: isEmbeddedTemporal ? `127.0.0.1:${ports.temporalUi}` : undefined,
+    temporalUi: isLocalTemporal ? `127.0.0.1:${ports.temporalUi}` : undefined,
   };
 }

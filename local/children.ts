@@ -43,7 +43,7 @@ export function childSpec(
       TEMPORAL_NAMESPACE: context.namespace,
       DROVER_METRICS_PORT: String(context.ports[`${name}Metrics`]),
       DROVER_HEALTH_PORT: String(healthPort),
-      DROVER_SEAL_RING: context.paths.sealRing,
+      DROVER_SEAL_RING: context.paths.sealKeyring,
       // Plans may act as the controller and reach loopback by default only in the local environment, where everything
       // runs on the user's own machine.
       DROVER_CONTROLLER_IDENTITY: context.embedded ? 'true' : undefined,

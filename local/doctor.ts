@@ -17,7 +17,7 @@ import { goTarget } from './binaries-release.js';
 import { DATA_DIR_ADVICE, dataDirProblem } from './data-dir.js';
 import { readDataVersions } from './data-versions.js';
 import { engineFindings } from './engines.js';
-import type { Finding } from './finding.js';
+import type { DoctorFinding } from './finding.js';
 import { kafkaFinding } from './hubs/kafka.js';
 import { cacheDir, dataPaths } from './paths.js';
 import { formatVersion, parseVersion } from './program-version.js';
@@ -40,7 +40,7 @@ const bytesForData = 1e9;
  * Checks this machine and a data directory, and reports what is missing or unreachable and how to fix it. Changes
  * nothing.
  */
-export async function doctor(options: DoctorOptions): Promise<Finding[]> {
+export async function doctor(options: DoctorOptions): Promise<DoctorFinding[]> {
   const env = options.env ?? process.env;
   const atLeast = await readDataVersions(dataPaths(options.dataDir));
   const programs = await lookupPrograms(programNames, env, atLeast);
@@ -57,10 +57,10 @@ export async function doctor(options: DoctorOptions): Promise<Finding[]> {
   ];
 }
 
-function machineFindings(): Finding[] {
+function machineFindings(): DoctorFinding[] {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
   const isSupported = major > nodeNeeded[0] || (major === nodeNeeded[0] && minor >= nodeNeeded[1]);
-  const node: Finding = isSupported
+  const node: DoctorFinding = isSupported
     ? { subject: 'node', level: 'ok', message: process.versions.node }
     : {
         subject: 'node',
@@ -88,14 +88,14 @@ function programFindings(
   programs: Awaited<ReturnType<typeof lookupPrograms>>,
   missing: readonly ProgramName[],
   atLeast: MinimumVersions,
-): Finding[] {
-  const found = programNames.flatMap((name): Finding[] => {
+): DoctorFinding[] {
+  const found = programNames.flatMap((name): DoctorFinding[] => {
     const program = programs.found[name];
     return program === undefined
       ? []
       : [{ subject: name, level: 'ok', message: `${program.version}, ${program.path}` }];
   });
-  const rejected = programs.rejected.map(({ name, path, reason }): Finding => ({
+  const rejected = programs.rejected.map(({ name, path, reason }): DoctorFinding => ({
     subject: name,
     level: 'warning',
     message: `${path} is not used: ${reason}`,
@@ -104,7 +104,7 @@ function programFindings(
   return [...found, ...rejected, ...missing.map((name) => missingFinding(name, atLeast))];
 }
 
-function missingFinding(name: ProgramName, atLeast: MinimumVersions): Finding {
+function missingFinding(name: ProgramName, atLeast: MinimumVersions): DoctorFinding {
   if (meetsMinimum(name, pinnedVersion(name), atLeast))
     return {
       subject: name,
@@ -124,13 +124,13 @@ function missingFinding(name: ProgramName, atLeast: MinimumVersions): Finding {
 async function installerFindings(
   missing: readonly ProgramName[],
   env: NodeJS.ProcessEnv,
-): Promise<Finding[]> {
+): Promise<DoctorFinding[]> {
   const buildable = missing.some((name) => name !== 'temporal');
   const go = await commandOutput('go', ['version'], env);
   const goVersion = parseVersion(
     (go ?? '').replace(/go(\d+\.\d+)(\s|$)/, 'go$1.0 ').replace('go1.', 'go 1.'),
   );
-  const findings: Finding[] = [];
+  const findings: DoctorFinding[] = [];
   if (goVersion === undefined) {
     findings.push({
       subject: 'go',
@@ -182,13 +182,13 @@ async function diskFindings(
   dataDir: string,
   missing: readonly ProgramName[],
   env: NodeJS.ProcessEnv,
-): Promise<Finding[]> {
+): Promise<DoctorFinding[]> {
   const checkFreeSpace = async (
     subject: string,
     folder: string,
     needed: number,
     what: string,
-  ): Promise<Finding> => {
+  ): Promise<DoctorFinding> => {
     let existing = folder;
     while (!existsSync(existing)) existing = dirname(existing);
     const { bavail, bsize } = await statfs(existing);
@@ -211,7 +211,7 @@ async function diskFindings(
   ];
 }
 
-function environmentFindings(env: NodeJS.ProcessEnv): Finding[] {
+function environmentFindings(env: NodeJS.ProcessEnv): DoctorFinding[] {
   const kubeconfig = env['KUBECONFIG'];
   return kubeconfig
     ? [
@@ -229,7 +229,7 @@ function environmentFindings(env: NodeJS.ProcessEnv): Finding[] {
 const REINSTALL_ADVICE =
   'to reinstall them, run "drover up" with the same options; to stop the remaining processes, run "drover down"';
 
-async function dataDirFindings(options: DoctorOptions): Promise<Finding[]> {
+async function dataDirFindings(options: DoctorOptions): Promise<DoctorFinding[]> {
   const paths = dataPaths(options.dataDir);
   const problem = await dataDirProblem(paths.root);
   if (problem !== undefined) {
@@ -241,14 +241,14 @@ async function dataDirFindings(options: DoctorOptions): Promise<Finding[]> {
   }
   const found = await status(options);
   const dead = found.processes.filter((p) => p.state === 'died');
-  const findings: Finding[] = [
-    ...dead.map((p): Finding => ({
+  const findings: DoctorFinding[] = [
+    ...dead.map((p): DoctorFinding => ({
       subject: p.name,
       level: 'problem',
       message: `process ${p.pid} has died; its log is ${p.log}`,
       advice: 'run "drover up" again with the same options to restart it',
     })),
-    ...found.services.map((s): Finding =>
+    ...found.services.map((s): DoctorFinding =>
       s.problem === undefined
         ? { subject: s.name, level: 'ok', message: `${s.address} is reachable` }
         : {
@@ -260,7 +260,7 @@ async function dataDirFindings(options: DoctorOptions): Promise<Finding[]> {
     ),
   ];
   findings.push(
-    ...found.installed.map(({ name, problem }): Finding =>
+    ...found.installed.map(({ name, problem }): DoctorFinding =>
       problem === undefined
         ? { subject: name, level: 'ok', message: 'installed' }
         : { subject: name, level: 'problem', message: problem, advice: REINSTALL_ADVICE },
@@ -274,8 +274,8 @@ async function dataDirFindings(options: DoctorOptions): Promise<Finding[]> {
   ];
 }
 
-async function portFindings(ports: Partial<Record<string, number>>): Promise<Finding[]> {
-  const findings: Finding[] = [];
+async function portFindings(ports: Partial<Record<string, number>>): Promise<DoctorFinding[]> {
+  const findings: DoctorFinding[] = [];
   for (const [name, port] of Object.entries(ports)) {
     if (port === undefined || (await isPortFree(port))) continue;
     findings.push({

@@ -3,12 +3,12 @@ import { withLock } from '../runtime/file-lock.js';
 import { dataPaths } from './paths.js';
 import { stopSimClusters } from './placement/records.js';
 import { stopProcess, type StopOutcome } from './processes.js';
-import type { Progress } from './progress.js';
+import type { LocalProgress } from './progress.js';
 import { readState, writeJson, type ProcessName, type LocalState } from './state.js';
 
 export interface DownOptions {
   dataDir: string;
-  progress: Progress;
+  progress: LocalProgress;
   /** How long a process may take to exit before it is killed. Defaults to 10000 ms. */
   graceMs?: number;
 }

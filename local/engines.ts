@@ -2,8 +2,8 @@ import { delimiter, dirname } from 'node:path';
 import { fileDigest, findEngines, type InstalledEngine } from '../components/terraform/shared/engines.js';
 import { findPrograms } from './binaries.js';
 import { cachedCopies } from './binaries-lookup.js';
-import type { Finding } from './finding.js';
-import type { Progress } from './progress.js';
+import type { DoctorFinding } from './finding.js';
+import type { LocalProgress } from './progress.js';
 
 /** Appends the cached copies of OpenTofu to `DROVER_ENGINES` in the given environment. */
 export async function withCachedEngines(env: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEnv> {
@@ -19,7 +19,7 @@ export async function withCachedEngines(env: NodeJS.ProcessEnv): Promise<NodeJS.
  * @returns an environment in which `findEngines` finds at least one engine
  */
 export async function ensureEngine(options: {
-  progress: Progress;
+  progress: LocalProgress;
   env?: NodeJS.ProcessEnv;
 }): Promise<NodeJS.ProcessEnv> {
   const { progress, env = process.env } = options;
@@ -29,12 +29,12 @@ export async function ensureEngine(options: {
 }
 
 /** Returns the `doctor` findings for engines: the version and digest of each, or what to do if there is none. */
-export async function engineFindings(env: NodeJS.ProcessEnv): Promise<Finding[]> {
+export async function engineFindings(env: NodeJS.ProcessEnv): Promise<DoctorFinding[]> {
   const { engines, passedOver } = await findEngines(await withCachedEngines(env));
   const found = await Promise.all(engines.map(describeEngine));
   return [
-    ...found.map((message): Finding => ({ subject: 'engine', level: 'ok', message })),
-    ...passedOver.map(({ path, reason }): Finding => ({
+    ...found.map((message): DoctorFinding => ({ subject: 'engine', level: 'ok', message })),
+    ...passedOver.map(({ path, reason }): DoctorFinding => ({
       subject: 'engine',
       level: 'warning',
       message: `${path} is not used: ${reason}`,
@@ -50,7 +50,7 @@ export async function engineFindings(env: NodeJS.ProcessEnv): Promise<Finding[]>
             message: 'no terraform or tofu found in DROVER_ENGINES or on the PATH',
             advice:
               'only Terraform runs need one: install one, or build OpenTofu with "drover engines build"',
-          } satisfies Finding,
+          } satisfies DoctorFinding,
         ]),
   ];
 }

@@ -1,5 +1,5 @@
 /** The result of one `doctor` check. */
-export interface Finding {
+export interface DoctorFinding {
   subject: string;
   /** `warning` means that `up` works, but more slowly or only in part. `problem` means that `up` will fail. */
   level: 'ok' | 'warning' | 'problem';

@@ -14,5 +14,5 @@ export { lookupPrograms } from './binaries-lookup.js';
 export { UpInterrupted } from './options.js';
 export type { UpOptions, UpResult, ChildCommand } from './options.js';
 export type { StatusResult } from './status.js';
-export type { Finding } from './finding.js';
-export type { Progress } from './progress.js';
+export type { DoctorFinding } from './finding.js';
+export type { LocalProgress } from './progress.js';

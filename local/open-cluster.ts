@@ -10,11 +10,11 @@ import { openUserCluster } from './user-cluster.js';
  * @param own - true for a kubeconfig of the embedded control plane, false for a user's.
  */
 export const openCluster = async (kubeconfigFile: string, own: boolean): Promise<KubeClient> =>
-  own ? openEmbeddedCluster(kubeconfigFile) : (await openUserCluster({ file: kubeconfigFile })).kube;
+  own ? openLocalCluster(kubeconfigFile) : (await openUserCluster({ file: kubeconfigFile })).kube;
 
 /**
  * Creates a client for a kubeconfig of the embedded control plane. It avoids the general kubeconfig library, which is
  * large and not needed for files that Drover wrote.
  */
-export const openEmbeddedCluster = async (kubeconfigFile: string): Promise<KubeClient> =>
+export const openLocalCluster = async (kubeconfigFile: string): Promise<KubeClient> =>
   createEndpointClient(certificateEndpoint(parseKubeconfig(await readFile(kubeconfigFile, 'utf8'))));

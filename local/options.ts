@@ -2,7 +2,7 @@ import type { Endpoints } from './endpoints.js';
 import type { TypedObject } from '../kube/object.js';
 import type { SimClusterAddress } from './placement/records.js';
 import type { PlacementSimOptions } from './placement/environment.js';
-import type { Progress } from './progress.js';
+import type { LocalProgress } from './progress.js';
 import type { HubsOptions } from './state.js';
 
 /** A Drover component that `up` starts once Kubernetes and Temporal are ready. */
@@ -58,7 +58,7 @@ export interface UpOptions {
   placement?: PlacementSimOptions;
   /** Adds hubs with agents and simulated clusters. If absent, only existing ones are restarted. */
   hubs?: HubsOptions;
-  progress: Progress;
+  progress: LocalProgress;
   /**
    * Aborts the call. Processes that this call started are stopped, those that were already running are left alone, and
    * {@link UpInterrupted} is thrown.

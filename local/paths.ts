@@ -17,7 +17,7 @@ export interface DataPaths {
   oceanbaseJournal: string;
   pki: string;
   /** The keyring that the bridge and the worker use to seal payloads (mode 0600). */
-  sealRing: string;
+  sealKeyring: string;
   /** The data of `drover-server` and of the engine hosts. */
   server: ServerPaths;
   temporalDb: string;
@@ -54,7 +54,7 @@ export function dataPaths(dataDir: string): DataPaths {
     etcdEphemeral: join(data, 'etcd-ephemeral'),
     oceanbaseJournal: join(data, 'oceanbase.jsonl'),
     pki: join(data, 'pki'),
-    sealRing: join(data, 'seal-ring.json'),
+    sealKeyring: join(data, 'seal-ring.json'),
     server: {
       root: server,
       keys: join(server, 'keys'),

@@ -13,7 +13,7 @@ export type ProgressEvent =
   | { kind: 'notice'; subject: string; message: string };
 
 /** Receives {@link ProgressEvent}s. Must not throw. */
-export type Progress = (event: ProgressEvent) => void;
+export type LocalProgress = (event: ProgressEvent) => void;
 
 /**
  * Waits for all promises even if one fails, so that no work continues unobserved after an error.
@@ -28,7 +28,7 @@ export async function awaitAllOrThrow(work: readonly Promise<unknown>[]): Promis
 
 /** Runs `work` between a `step` and a `done` event, with a `busy` event every second. */
 export async function withProgress<T>(
-  progress: Progress,
+  progress: LocalProgress,
   subject: string,
   message: string,
   work: () => Promise<T>,

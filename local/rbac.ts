@@ -44,7 +44,7 @@ export function localUserObjects(namespace: string): TypedObject[] {
 }
 
 /** Returns the RBAC objects for the local environment's identities, all named `drover-embedded-*`. */
-export function embeddedRbac(): TypedObject[] {
+export function localRbac(): TypedObject[] {
   const every = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
   return [
     binding('drover-embedded-bridge', 'cluster-admin', localIdentities.bridge),

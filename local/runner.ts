@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { stopInOrder } from './down.js';
 import type { DataPaths } from './paths.js';
 import { startDetached, stopProcess, waitReady, type ProcessSpec } from './processes.js';
-import { withProgress, type Progress } from './progress.js';
+import { withProgress, type LocalProgress } from './progress.js';
 import { isRecordedProcessAlive, writeJson, type ProcessName, type LocalState } from './state.js';
 
 /** Starts processes that are not running, records them, and waits until they are ready. */
@@ -10,14 +10,14 @@ export class ProcessRunner {
   readonly state: LocalState;
   readonly started: ProcessName[] = [];
   readonly #paths: DataPaths;
-  readonly #progress: Progress;
+  readonly #progress: LocalProgress;
   readonly #signal: AbortSignal | undefined;
   #writing: Promise<void> = Promise.resolve();
 
   constructor(options: {
     state: LocalState;
     paths: DataPaths;
-    progress: Progress;
+    progress: LocalProgress;
     signal: AbortSignal | undefined;
   }) {
     this.state = options.state;

@@ -8,7 +8,7 @@ import { fakeNode, fakeNodeName, fakeNodeStatus } from './fake-node/node.js';
 import type { UpOptions } from './options.js';
 import type { DataPaths } from './paths.js';
 import { awaitAllOrThrow } from './progress.js';
-import { localUserObjects, embeddedRbac } from './rbac.js';
+import { localUserObjects, localRbac } from './rbac.js';
 import type { ProcessRunner } from './runner.js';
 import { removeWebhooks, systemNamespace } from './system-namespace.js';
 
@@ -29,7 +29,7 @@ export async function startControlPlane(
   const { admin } = plane;
   await awaitAllOrThrow([
     // kwok and the simulator cannot work until their RBAC exists.
-    Promise.all(embeddedRbac().map((object) => applyObject(admin, object))).then(() =>
+    Promise.all(localRbac().map((object) => applyObject(admin, object))).then(() =>
       runner.ensure(plane.specs.kwok),
     ),
     runner.ensure(plane.specs.controllerManager),

@@ -20,7 +20,7 @@ import { hasSimClusters, listSimClusterAddresses, stopSimClusters } from './plac
 import { startSimClusters } from './placement/environment.js';
 import { choosePorts } from './ports.js';
 import { prepareUserCluster } from './prepare-user-cluster.js';
-import { awaitAllOrThrow, type Progress } from './progress.js';
+import { awaitAllOrThrow, type LocalProgress } from './progress.js';
 import { ProcessRunner } from './runner.js';
 import { ensureSealKeyring } from './seal-keyring.js';
 import { startControlPlane } from './start-control-plane.js';
@@ -143,7 +143,7 @@ async function startEnvironment(
   await chooseSystems(state, { placement, migration: state.hubs });
   const runner = new ProcessRunner({ state, paths, progress, signal: options.signal });
   await runner.save();
-  await ensureSealKeyring(paths.sealRing);
+  await ensureSealKeyring(paths.sealKeyring);
   if (options.server !== undefined) await ensureServerFiles(paths);
 
   const cluster: ControlPlane | UserCluster =
@@ -382,7 +382,7 @@ async function startTemporal(
   await prepareNamespace(`127.0.0.1:${ports.temporal}`, namespace, { setRetention: true });
 }
 
-async function useTemporal(address: string, namespace: string, progress: Progress): Promise<void> {
+async function useTemporal(address: string, namespace: string, progress: LocalProgress): Promise<void> {
   const problem = await checkTemporal(address, namespace);
   if (problem !== undefined) {
     throw new Error(

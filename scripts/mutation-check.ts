@@ -7,21 +7,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writ
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { MutationGuard, Mutation } from './mutations/mutation.js';
-import { COMPATIBILITY_MUTATIONS } from './mutations/compatibility.js';
-import { MIGRATION_MUTATIONS } from './mutations/migration.js';
-import { PLACEMENT_MUTATIONS } from './mutations/placement.js';
-import { PLAN_MUTATIONS } from './mutations/plan.js';
-import { TASK_FLOW_MUTATIONS } from './mutations/task-flow.js';
-import { TERRAFORM_MUTATIONS } from './mutations/terraform.js';
-
-const MUTATIONS = [
-  ...PLAN_MUTATIONS,
-  ...TERRAFORM_MUTATIONS,
-  ...TASK_FLOW_MUTATIONS,
-  ...PLACEMENT_MUTATIONS,
-  ...MIGRATION_MUTATIONS,
-  ...COMPATIBILITY_MUTATIONS,
-];
+import { MUTATIONS } from './mutations/all.js';
 
 /** Copies all tracked files, and untracked files that are not ignored, to a temporary directory. */
 function copySource(): string {

@@ -2,11 +2,11 @@
 import { findPrograms } from '../local/binaries.js';
 import { programNames } from '../local/binaries-lookup.js';
 import { ensureEngine } from '../local/engines.js';
-import type { Progress } from '../local/progress.js';
+import type { LocalProgress } from '../local/progress.js';
 
 const REPORT_EVERY_SECONDS = 30;
 
-const progress: Progress = (event) => {
+const progress: LocalProgress = (event) => {
   if (event.kind !== 'busy') console.log(`${event.subject}: ${event.message}`);
   else if (event.elapsedSeconds % REPORT_EVERY_SECONDS === 0)
     console.log(`${event.subject}: still working after ${event.elapsedSeconds} s`);

@@ -19,7 +19,7 @@ const LONGEST = [
   'test/clusternet/traps.test.ts',
   'test/e2e/crash.test.ts',
   'test/bridge/apart.test.ts',
-  'test/local/embedded.test.ts',
+  'test/local/environment.test.ts',
   'test/contract/installation.test.ts',
   'test/admission/certificates.test.ts',
   'test/bridge/stalled-runs.test.ts',

@@ -2,7 +2,7 @@ import type { Refusal } from '../../api/core/refusal.js';
 import { isFixableByAllowList } from './egress-rules.js';
 
 /** A preflight result for one object or for a whole action. */
-export interface Finding {
+export interface PreflightFinding {
   /**
    * `problem`: the action would fail. `warning`: it would proceed, with the consequence described in the message.
    * `untried`: it cannot be checked yet.
@@ -17,14 +17,14 @@ export interface Finding {
 }
 
 /** A finding for something that cannot be checked yet. */
-export const untriedFinding = (message: string): Finding => ({
+export const untriedFinding = (message: string): PreflightFinding => ({
   level: 'untried',
   reason: 'NotTried',
   message,
 });
 
 /** A finding for an action that would fail, with the reason and message that the run would report. */
-export const problemFinding = ({ reason, message }: Refusal): Finding => ({
+export const problemFinding = ({ reason, message }: Refusal): PreflightFinding => ({
   level: 'problem',
   reason,
   message,
@@ -36,7 +36,7 @@ export const problemFinding = ({ reason, message }: Refusal): Finding => ({
  * @param listsUnknown whether the workers' allow list is unknown here; if that list could allow the host, the finding
  *   is only a warning
  */
-export const egressFinding = ({ reason, message }: Refusal, listsUnknown: boolean): Finding => ({
+export const egressFinding = ({ reason, message }: Refusal, listsUnknown: boolean): PreflightFinding => ({
   level: listsUnknown && reason === 'EgressRefused' && isFixableByAllowList(message) ? 'warning' : 'problem',
   reason,
   message,

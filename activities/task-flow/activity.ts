@@ -18,7 +18,7 @@ import { startAttemptMonitor } from '../core/attempt-monitor.js';
 import { createAttemptContext, createReadContext, createLiveReader } from './contexts.js';
 import type { ContextDependencies } from './contexts.js';
 import { errorToFlowReply } from './errors.js';
-import { createLanes } from './lanes.js';
+import { createConcurrencySlots } from './concurrency-slots.js';
 import type { FlowTiming } from './outline.js';
 import { executeWorkerRequest } from './perform.js';
 import { evaluateStanding } from './standing.js';
@@ -46,7 +46,7 @@ type WorkerCall = FlowCall<WorkerRequest>;
 export function createFlowActivity(options: FlowActivityOptions): (call: WorkerCall) => Promise<FlowReply> {
   const { guard, log, operator } = options;
   const heartbeats = steadyHeartbeats(HEARTBEAT_MS);
-  const lanes = createLanes();
+  const slots = createConcurrencySlots();
 
   async function handleCall(call: WorkerCall, signal: AbortSignal): Promise<FlowReply> {
     const definition = definitionOf(operator, call.object.kind);
@@ -60,7 +60,7 @@ export function createFlowActivity(options: FlowActivityOptions): (call: WorkerC
     if (found.kind !== 'own') return found;
     const { object } = found;
     const lane = `${call.object.namespace}/${definition.lane?.(object) ?? call.object.uid}`;
-    const reply = await lanes.run(lane, () =>
+    const reply = await slots.run(lane, () =>
       withAbortGracePeriod(signal, executeCall(options, call, { definition, object, signal })).catch(
         (error: unknown) => replyForError(call, signal, error),
       ),

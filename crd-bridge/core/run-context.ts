@@ -32,7 +32,7 @@ export interface RunMemory {
 }
 
 /** State shared by the steps of a run reconciler. */
-export interface RunContext<T extends Cacheable> extends RunReconcilerOptions<T> {
+export interface RunReconcileContext<T extends Cacheable> extends RunReconcilerOptions<T> {
   now: () => number;
   memoryOf: (object: T) => RunMemory;
   /** Drops an object's in-memory state. Its status is unchanged. */
@@ -48,7 +48,7 @@ const MAX_START_MS = 15_000;
 
 /** Call this only after Temporal has reported that there is no run. */
 export async function mayBeStarting<T extends Cacheable>(
-  { kind, memoryOf, now }: RunContext<T>,
+  { kind, memoryOf, now }: RunReconcileContext<T>,
   object: T,
 ): Promise<boolean> {
   const memory = memoryOf(object);
@@ -65,7 +65,7 @@ export async function mayBeStarting<T extends Cacheable>(
  * when a user declares the other Temporal permanently lost (S5.61).
  */
 export async function handleTemporalMismatch<T extends Cacheable>(
-  { kind }: RunContext<T>,
+  { kind }: RunReconcileContext<T>,
   object: T,
   { run, isTemporalLost }: RunView,
   connected: TemporalIdentity,
@@ -81,7 +81,7 @@ export async function handleTemporalMismatch<T extends Cacheable>(
  * the same ID. Such a workflow is ignored.
  */
 export async function describeRecordedRun<T extends Cacheable>(
-  { kind, log, runs }: Pick<RunContext<T>, 'kind' | 'log' | 'runs'>,
+  { kind, log, runs }: Pick<RunReconcileContext<T>, 'kind' | 'log' | 'runs'>,
   object: T,
   { workflowId, runId }: { workflowId: string; runId?: string },
   options?: { withStages?: boolean },
@@ -100,7 +100,7 @@ export async function describeRecordedRun<T extends Cacheable>(
 
 /** Terminates only once, because a user who resets the run afterward wants it to continue. */
 export async function terminateRun<T extends Cacheable>(
-  { kind, log, memoryOf, runs }: RunContext<T>,
+  { kind, log, memoryOf, runs }: RunReconcileContext<T>,
   object: T,
   workflowId: string,
   { reason }: { reason: string },

@@ -1,11 +1,11 @@
 import type { Cacheable } from '../../kube/informer.js';
 import type { RunView } from './kind.js';
 import { describeRecordedRun, handleTemporalMismatch, terminateRun } from './run-context.js';
-import type { RunContext } from './run-context.js';
+import type { RunReconcileContext } from './run-context.js';
 
 /** Follows a started run: delivers pending messages, and describes the run when it has sent no update for a while. */
 export async function followRun<T extends Cacheable>(
-  context: RunContext<T>,
+  context: RunReconcileContext<T>,
   object: T,
   view: RunView,
 ): Promise<number | undefined> {
@@ -43,7 +43,7 @@ export async function followRun<T extends Cacheable>(
 
 /** Sends any pending termination, cancel and messages. */
 async function deliver<T extends Cacheable>(
-  context: RunContext<T>,
+  context: RunReconcileContext<T>,
   object: T,
   { run, cancel, cancelKnown, deliveries, terminate }: RunView & Required<Pick<RunView, 'run'>>,
 ): Promise<void> {
@@ -61,7 +61,7 @@ async function deliver<T extends Cacheable>(
 
 /** Delivers pending manual requests, even while the object is being deleted. */
 export async function deliverMessages<T extends Cacheable>(
-  { kind, log, memoryOf }: RunContext<T>,
+  { kind, log, memoryOf }: RunReconcileContext<T>,
   object: T,
   { run, deliveries }: { run: { workflowId: string }; deliveries: RunView['deliveries'] },
 ): Promise<void> {

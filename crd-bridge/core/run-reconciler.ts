@@ -1,6 +1,6 @@
 import type { Cacheable } from '../../kube/informer.js';
 import { finalizeRun } from './run-removal.js';
-import type { RunMemory, RunContext } from './run-context.js';
+import type { RunMemory, RunReconcileContext } from './run-context.js';
 import type { RunReconcilerOptions } from './run-reconciler-options.js';
 import { followRun } from './run-follow.js';
 import { startRun } from './run-start.js';
@@ -55,7 +55,7 @@ export function createRunReconciler<T extends Cacheable>(options: RunReconcilerO
     limiter.release(uid);
     memories.delete(uid);
   };
-  const context: RunContext<T> = {
+  const context: RunReconcileContext<T> = {
     ...options,
     now,
     forget,
@@ -90,7 +90,7 @@ export function createRunReconciler<T extends Cacheable>(options: RunReconcilerO
 
 /** Reports a reconcile failure in the status, not only in the log (S5.7). */
 async function reportFailure<T extends Cacheable>(
-  { kind, memoryOf, now }: RunContext<T>,
+  { kind, memoryOf, now }: RunReconcileContext<T>,
   object: T,
   error: unknown,
 ): Promise<void> {
@@ -105,7 +105,10 @@ async function reportFailure<T extends Cacheable>(
   await reporting.catch(() => undefined);
 }
 
-async function advance<T extends Cacheable>(context: RunContext<T>, object: T): Promise<number | undefined> {
+async function advance<T extends Cacheable>(
+  context: RunReconcileContext<T>,
+  object: T,
+): Promise<number | undefined> {
   const { kind, limiter } = context;
   const view = kind.view(object);
   const canStart = context.canStart?.() ?? true;

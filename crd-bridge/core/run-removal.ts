@@ -10,12 +10,12 @@ import {
   POLL_WHILE_STARTING_MS,
   terminateRun,
 } from './run-context.js';
-import type { RunContext } from './run-context.js';
+import type { RunReconcileContext } from './run-context.js';
 import { deliverMessages } from './run-follow.js';
 
 /** Handles a deleted object: cancels its run, waits for the run to end, and then removes the finalizer. */
 export async function finalizeRun<T extends Cacheable>(
-  context: RunContext<T>,
+  context: RunReconcileContext<T>,
   object: T,
   view: RunView,
 ): Promise<number | undefined> {

@@ -6,7 +6,7 @@ import { droverAttributes, NO_TRACING } from '../../runtime/tracing/tracing.js';
 import type { PreparedRun, RunView } from './kind.js';
 import { mayBeStarting, POLL_WHILE_STARTING_MS } from './run-context.js';
 import { keyOf } from './object-ref.js';
-import type { RunContext } from './run-context.js';
+import type { RunReconcileContext } from './run-context.js';
 
 /** After this long, the status reports why a start is waiting (S5.7). */
 const REPORT_AFTER_MS = 4_000;
@@ -17,7 +17,7 @@ const REPORT_AFTER_MS = 4_000;
  * @returns the requeue delay in milliseconds, if any
  */
 export async function startRun<T extends Cacheable>(
-  context: RunContext<T>,
+  context: RunReconcileContext<T>,
   object: T,
   view: RunView,
 ): Promise<number | undefined> {
@@ -54,7 +54,7 @@ const PEER_TURN_MS = 2_000;
 
 /** @returns the other replica's remaining time in milliseconds. It gets one period to begin and another to finish. */
 function waitForPeer<T extends Cacheable>(
-  { memoryOf, now }: RunContext<T>,
+  { memoryOf, now }: RunReconcileContext<T>,
   object: T,
   isContinuation: boolean,
 ): number {
@@ -65,7 +65,7 @@ function waitForPeer<T extends Cacheable>(
 
 /** The start limiter enqueues the object when a slot is free. Until then, the status reports the wait. */
 async function waitForSlot<T extends Cacheable>(
-  { kind, memoryOf, now, limiter }: RunContext<T>,
+  { kind, memoryOf, now, limiter }: RunReconcileContext<T>,
   object: T,
 ): Promise<number | undefined> {
   const memory = memoryOf(object);
@@ -85,7 +85,7 @@ async function waitForSlot<T extends Cacheable>(
 
 /** Reports in the status that a step is slow, such as a call to an unreachable Temporal, before the step times out. */
 async function reportIfSlow<T extends Cacheable, R>(
-  { kind }: RunContext<T>,
+  { kind }: RunReconcileContext<T>,
   object: T,
   step: () => Promise<R>,
 ): Promise<R> {
@@ -104,7 +104,7 @@ async function reportIfSlow<T extends Cacheable, R>(
 }
 
 async function begin<T extends Cacheable>(
-  context: RunContext<T>,
+  context: RunReconcileContext<T>,
   object: T,
   workflowId: string,
 ): Promise<number | undefined> {
@@ -135,7 +135,7 @@ async function begin<T extends Cacheable>(
 }
 
 async function startPrepared<T extends Cacheable>(
-  { kind, log, memoryOf, now, onStart, limiter, runs, times }: RunContext<T>,
+  { kind, log, memoryOf, now, onStart, limiter, runs, times }: RunReconcileContext<T>,
   object: T,
   workflowId: string,
   prepared: PreparedRun,

@@ -1,4 +1,4 @@
-/** The webhook configurations (docs/plans/admission.md#what-is-asked). */
+/** The webhook configurations (docs/plans/admission.md#admission-webhooks). */
 import { LABELS } from '../../api/core/group.js';
 import type { KindDescriptor } from '../../api/core/kind-descriptor.js';
 import type { KubeObject } from '../../kube/object.js';

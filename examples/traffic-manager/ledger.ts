@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { JsonResponse } from './response.js';
 
 /** One effect, shared by all requests that carried its key. */
-export interface Effect {
+export interface LedgerEffect {
   key: string;
   method: string;
   path: string;
@@ -19,7 +19,7 @@ export interface Effect {
 /** The content of the ledger. */
 export interface Effects {
   /** In the order in which they were applied. */
-  effects: Effect[];
+  effects: LedgerEffect[];
   /** The keys that were received more than once. */
   duplicates: string[];
   /** The number of effects from requests without a key. Duplicates among them cannot be detected. */
@@ -27,7 +27,7 @@ export interface Effects {
 }
 
 /** A mutating request. */
-export interface Change {
+export interface LedgerChange {
   /** Undefined if the request carried no key. */
   key: string | undefined;
   method: string;
@@ -38,12 +38,12 @@ export interface Change {
 /** Implements the `Idempotency-Key` guarantee. */
 export interface Ledger {
   /** Applies a change, or replays the response to the first request that carried its key. */
-  once(change: Change, apply: () => JsonResponse): JsonResponse;
+  once(change: LedgerChange, apply: () => JsonResponse): JsonResponse;
   effects(): Effects;
 }
 
 export function createLedger(): Ledger {
-  const entries = new Map<string, { effect: Effect; fingerprint: string; answer: JsonResponse }>();
+  const entries = new Map<string, { effect: LedgerEffect; fingerprint: string; answer: JsonResponse }>();
   let unkeyed = 0;
   return {
     once({ key, method, path, body }, apply) {

@@ -19,7 +19,7 @@ import { createTraffic } from './traffic.js';
 import type { Traffic, TrafficState } from './traffic.js';
 import { createFaultInjector, parseMilliseconds } from './faults.js';
 
-export type { Effect, Effects } from './ledger.js';
+export type { LedgerEffect, Effects } from './ledger.js';
 export type { TrafficState } from './traffic.js';
 
 export interface TrafficManagerOptions {

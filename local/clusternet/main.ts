@@ -1,4 +1,4 @@
-import { openEmbeddedCluster } from '../open-cluster.js';
+import { openLocalCluster } from '../open-cluster.js';
 import { runSimulator } from './simulator.js';
 
 const file = process.argv[2];
@@ -11,7 +11,7 @@ process.stdout.on('error', () => undefined);
 const controller = new AbortController();
 for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => controller.abort());
 await runSimulator({
-  kube: await openEmbeddedCluster(file),
+  kube: await openLocalCluster(file),
   signal: controller.signal,
   log: (line) => process.stdout.write(`${new Date().toISOString()} ${line}\n`),
 });

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeClient } from '../../kube/client.js';
 import { applyObject } from '../apply.js';
-import { openEmbeddedCluster } from '../open-cluster.js';
+import { openLocalCluster } from '../open-cluster.js';
 import { dataPaths } from '../paths.js';
 import { readState } from '../state.js';
 import { buildManagedClusterObjects } from './objects.js';
@@ -37,10 +37,8 @@ export async function openSimulatedHubs(dataDir: string): Promise<HubControl> {
   if (state?.hubs === undefined || state.processes.hubSimulator === undefined)
     throw new Error(`${paths.root} has no hubs; run "drover up --hubs hub-a,hub-b"`);
   const { names } = state.hubs;
-  const global = await openEmbeddedCluster(paths.kubeconfig);
-  const clients = await Promise.all(
-    names.map((name) => openEmbeddedCluster(hubPaths(paths, name).kubeconfig)),
-  );
+  const global = await openLocalCluster(paths.kubeconfig);
+  const clients = await Promise.all(names.map((name) => openLocalCluster(hubPaths(paths, name).kubeconfig)));
   const oracle = async (): Promise<HubSimulatorState> =>
     (
       await fetch(`http://127.0.0.1:${state.ports.hubSimulator}/`, { headers: { connection: 'close' } })

@@ -8,7 +8,7 @@ import { packageRoot } from '../../runtime/package-root.js';
 import { applyMissingCrds, applyObject, readObjects } from '../apply.js';
 import type { ControlPlaneOptions } from '../control-plane-options.js';
 import type { DataPaths } from '../paths.js';
-import { awaitAllOrThrow, type Progress } from '../progress.js';
+import { awaitAllOrThrow, type LocalProgress } from '../progress.js';
 import type { ProcessRunner } from '../runner.js';
 import { writePrivateFileAtomically, type HubsOptions, type PortName, type LocalState } from '../state.js';
 import { systemNamespace } from '../system-namespace.js';
@@ -32,7 +32,7 @@ export interface LocalGlobalHub extends ControlPlaneOptions {
   runner: ProcessRunner;
   /** The TEMPORAL_* variables. */
   temporal: Record<string, string>;
-  progress: Progress;
+  progress: LocalProgress;
   signal: AbortSignal | undefined;
 }
 

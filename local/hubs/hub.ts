@@ -11,7 +11,7 @@ import { renderKubeconfig } from '../kubeconfig.js';
 import type { DataPaths } from '../paths.js';
 import { choosePorts, isPortFree } from '../ports.js';
 import type { ProcessSpec } from '../processes.js';
-import type { Progress } from '../progress.js';
+import type { LocalProgress } from '../progress.js';
 import { ProcessRunner } from '../runner.js';
 import { isRecordedProcessAlive, readState, writePrivateFileAtomically, type LocalState } from '../state.js';
 import { AGENT_NAMESPACE, buildHubCrds, buildHubObjects } from './objects.js';
@@ -36,7 +36,7 @@ export interface LocalHub {
  */
 export async function startLocalHub(
   name: string,
-  global: ControlPlaneOptions & { progress: Progress; signal: AbortSignal | undefined },
+  global: ControlPlaneOptions & { progress: LocalProgress; signal: AbortSignal | undefined },
   portOwners: Map<number, string>,
 ): Promise<LocalHub> {
   const paths = hubPaths(global.paths, name);
@@ -56,7 +56,8 @@ export async function startLocalHub(
     },
     keep: (port) => (port === 'apiserver' ? isServerRunning : isAgentRunning),
   });
-  const progress: Progress = (event) => global.progress({ ...event, subject: `${name}: ${event.subject}` });
+  const progress: LocalProgress = (event) =>
+    global.progress({ ...event, subject: `${name}: ${event.subject}` });
   const runner = new ProcessRunner({
     state: { ...before, mode, ports },
     paths,

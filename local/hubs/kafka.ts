@@ -6,9 +6,9 @@ import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { packageRoot } from '../../runtime/package-root.js';
-import type { Finding } from '../finding.js';
+import type { DoctorFinding } from '../finding.js';
 import { cacheDir, type DataPaths } from '../paths.js';
-import { withProgress, type Progress } from '../progress.js';
+import { withProgress, type LocalProgress } from '../progress.js';
 import type { ProcessRunner } from '../runner.js';
 import { writePrivateFileAtomically } from '../state.js';
 
@@ -19,7 +19,7 @@ const JVM = ['-Xms96m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1
 const CLUSTER_ID = 'ZHJvdmVyLWxvY2FsLWthZg';
 
 /** The `doctor` check for Java and Maven. It always passes, because nothing else needs them. */
-export function kafkaFinding(env: NodeJS.ProcessEnv): Finding {
+export function kafkaFinding(env: NodeJS.ProcessEnv): DoctorFinding {
   const missing = ['java', 'mvn'].filter(
     (name) => !(env['PATH'] ?? '').split(':').some((folder) => existsSync(join(folder, name))),
   );
@@ -36,7 +36,7 @@ export async function startKafka(
     paths: DataPaths;
     ports: Record<'kafka' | 'kafkaController', number>;
     runner: ProcessRunner;
-    progress: Progress;
+    progress: LocalProgress;
   },
   topics: readonly string[],
 ): Promise<void> {
@@ -98,7 +98,7 @@ share.coordinator.state.topic.min.isr=1
 `;
 
 /** @returns the cache directory that holds the JAR files */
-async function fetchLibraries(progress: Progress): Promise<string> {
+async function fetchLibraries(progress: LocalProgress): Promise<string> {
   const pom = join(packageRoot(), 'local', 'build', 'kafka', 'pom.xml');
   const folder = join(
     cacheDir(),

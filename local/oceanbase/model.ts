@@ -25,7 +25,7 @@ export interface Tenant {
   passwords: Map<string, string>;
 }
 
-export interface Cluster {
+export interface SimulatedCluster {
   id: string;
   zones: Map<string, 'ACTIVE' | 'INACTIVE'>;
   /** The zone of each server, by address. */
@@ -50,7 +50,7 @@ export interface SqlCall {
 
 /** The state that statements depend on besides their own cluster. */
 export interface SimulatorState {
-  clusters: Map<string, Cluster>;
+  clusters: Map<string, SimulatedCluster>;
   /** Whether a Pod responds at an address. */
   isAlive: (address: string) => boolean;
   has: (fault: 'lag' | 'stuck', cluster: string, tenant: string) => boolean;
@@ -86,6 +86,6 @@ export const zonesOf = (locality: string): string[] =>
 
 /** A statement checks all its preconditions before it changes anything. */
 export type Statement = (
-  at: { world: SimulatorState; cluster: Cluster; session: Tenant },
+  at: { world: SimulatorState; cluster: SimulatedCluster; session: Tenant },
   args: never,
 ) => unknown;

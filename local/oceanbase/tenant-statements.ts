@@ -1,6 +1,6 @@
 /** Statements for pools, tenants, users and roles. */
 import { rejectUnless, findOrReject, zonesOf } from './model.js';
-import type { Cluster, Pool, Statement, Tenant, SimulatorState } from './model.js';
+import type { SimulatedCluster, Pool, Statement, Tenant, SimulatorState } from './model.js';
 
 type Named = { name: string };
 type Login = { user: string; password: string };
@@ -12,7 +12,7 @@ type Settings = Pick<
 
 const MAX_UNIT = { maxCpu: 16, memory: 64 * 2 ** 30 };
 
-function checkPool({ servers }: Cluster, { zone, unitNum, unit }: Pool): void {
+function checkPool({ servers }: SimulatedCluster, { zone, unitNum, unit }: Pool): void {
   const count = [...servers.values()].filter((serverZone) => serverZone === zone).length;
   rejectUnless(
     unitNum <= count,
@@ -26,7 +26,10 @@ function checkPool({ servers }: Cluster, { zone, unitNum, unit }: Pool): void {
   );
 }
 
-function checkSettings(cluster: Cluster, { name, pools, locality, primaryZone, charset }: Settings): void {
+function checkSettings(
+  cluster: SimulatedCluster,
+  { name, pools, locality, primaryZone, charset }: Settings,
+): void {
   const zones =
     name === 'sys'
       ? [...cluster.servers.values()]
@@ -60,7 +63,7 @@ function logIn(world: SimulatorState, { cluster, tenant, user, password }: Sourc
 
 function requireSwitchable(
   world: SimulatorState,
-  cluster: Cluster,
+  cluster: SimulatedCluster,
   name: string,
   role: Tenant['role'],
 ): Tenant {

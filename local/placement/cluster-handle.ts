@@ -2,7 +2,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { KubeClient } from '../../kube/client.js';
-import { openEmbeddedCluster } from '../open-cluster.js';
+import { openLocalCluster } from '../open-cluster.js';
 import { dataPaths } from '../paths.js';
 import { stopProcess } from '../processes.js';
 import { isRecordedProcessAlive, readState, type ProcessName } from '../state.js';
@@ -54,7 +54,7 @@ export async function openSimCluster(dataDir: string, name: SimClusterName): Pro
   };
   return {
     name,
-    kube: await openEmbeddedCluster(paths.kubeconfig),
+    kube: await openLocalCluster(paths.kubeconfig),
     store,
     async updateSettings(changes) {
       const url = `http://127.0.0.1:${(await state()).ports.agents}/knobs`;

@@ -10,7 +10,7 @@ import type { ControlPlaneOptions } from '../control-plane-options.js';
 import { dataPaths, type DataPaths } from '../paths.js';
 import { choosePorts } from '../ports.js';
 import type { ProcessSpec } from '../processes.js';
-import { awaitAllOrThrow, type Progress } from '../progress.js';
+import { awaitAllOrThrow, type LocalProgress } from '../progress.js';
 import { ProcessRunner } from '../runner.js';
 import {
   isRecordedProcessAlive,
@@ -43,7 +43,7 @@ export async function prepareSimCluster(
     hub: DataPaths;
     reserved: readonly number[];
     ephemeral: boolean;
-    progress: Progress;
+    progress: LocalProgress;
     signal: AbortSignal | undefined;
   },
 ): Promise<SimCluster> {
@@ -61,7 +61,8 @@ export async function prepareSimCluster(
     keep: (port) => alive.has(port === 'etcdPeer' ? 'etcd' : port),
   });
   const state: LocalState = { ...before, mode, ports };
-  const progress: Progress = (event) => options.progress({ ...event, subject: `${name}: ${event.subject}` });
+  const progress: LocalProgress = (event) =>
+    options.progress({ ...event, subject: `${name}: ${event.subject}` });
   const runner = new ProcessRunner({ state, paths, progress, signal: options.signal });
   await runner.save();
   return { name, paths, ports, store: await loadStoreProfile(name, paths, ports.s3), runner };

@@ -5,7 +5,7 @@ import { respondsOk } from '../responds-ok.js';
 import { applyMissingCrds, applyObject, readObjects } from '../apply.js';
 import type { DataPaths } from '../paths.js';
 import type { ProcessSpec } from '../processes.js';
-import { awaitAllOrThrow, type Progress } from '../progress.js';
+import { awaitAllOrThrow, type LocalProgress } from '../progress.js';
 import type { ProcessRunner } from '../runner.js';
 import { writePrivateFileAtomically } from '../state.js';
 import type { SimAgentsConfig, SimHubConfig } from './config.js';
@@ -42,7 +42,7 @@ export async function startSimClusters(options: {
   paths: DataPaths;
   programs: SimClusterStartOptions['programs'];
   ocmHubPort: number;
-  progress: Progress;
+  progress: LocalProgress;
   signal: AbortSignal | undefined;
   placement: PlacementSimOptions;
   /** Resolves when the hub's API server is ready. */

@@ -3,7 +3,7 @@
  * behavior of the Open Cluster Management and Ramen agents on a managed cluster, and its effect on data, is modeled on
  * those projects' sources alone, so that a misconception in Drover is not repeated here.
  */
-import { openEmbeddedCluster } from '../open-cluster.js';
+import { openLocalCluster } from '../open-cluster.js';
 import type { SimAgent, SimAgentContext } from './agent.js';
 import type { HubLink } from './cache.js';
 import { createClaimAgent } from './claims.js';
@@ -25,7 +25,7 @@ export async function runSimHub(
   log: SimAgentContext['log'],
 ): Promise<void> {
   const { hub, port, leaseMs } = await readSimConfig<SimHubConfig>(configFile);
-  const agent = createLeaseController({ hub: await openEmbeddedCluster(hub), log, leaseMs });
+  const agent = createLeaseController({ hub: await openLocalCluster(hub), log, leaseMs });
   await startSimServer(port, new SimSettingsHolder(DEFAULT_SIM_SETTINGS));
   await agent.run(signal);
 }
@@ -52,8 +52,8 @@ export async function runSimAgents(
   const context: SimAgentContext = {
     config,
     cluster,
-    own: await openEmbeddedCluster(config.own),
-    hub: await openEmbeddedCluster(config.hub),
+    own: await openLocalCluster(config.own),
+    hub: await openLocalCluster(config.hub),
     link: createHubLink(settings),
     settings,
     storage,

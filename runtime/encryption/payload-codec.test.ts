@@ -11,18 +11,18 @@ const values = (payloads: Payload[]): unknown[] =>
 
 async function openTestKeyring(entries: Record<string, string>, more: { now?: () => number } = {}) {
   const faults: unknown[] = [];
-  const ring = await openKeyring({
+  const keyring = await openKeyring({
     source: () => Promise.resolve({ ...entries }),
     onFault: (error) => faults.push(error),
     ...more,
   });
-  return { ring, faults };
+  return { ring: keyring, faults };
 }
 
 describe('createEncryptionCodec', () => {
   it('round-trips payloads without exposing the plaintext', async () => {
-    const { ring } = await openTestKeyring({ 'key-1': key() });
-    const codec = createEncryptionCodec(ring);
+    const { ring: keyring } = await openTestKeyring({ 'key-1': key() });
+    const codec = createEncryptionCodec(keyring);
     const values = [{ secret: 'canary-7f3a' }, null, 'ü😀', 12.5, []];
     const sealed = await codec.encode(values.map(payload));
     expect(Buffer.concat(sealed.map(({ data }) => Buffer.from(data ?? []))).toString('latin1')).not.toContain(
@@ -36,21 +36,21 @@ describe('createEncryptionCodec', () => {
   });
 
   it('produces a different ciphertext each time for the same payload', async () => {
-    const { ring } = await openTestKeyring({ a: key() });
-    const codec = createEncryptionCodec(ring);
+    const { ring: keyring } = await openTestKeyring({ a: key() });
+    const codec = createEncryptionCodec(keyring);
     const [first, second] = await codec.encode([payload('same'), payload('same')]);
     expect(Buffer.from(first!.data!).equals(Buffer.from(second!.data!))).toBe(false);
   });
 
   it('passes unencrypted payloads through', async () => {
-    const { ring } = await openTestKeyring({ a: key() });
+    const { ring: keyring } = await openTestKeyring({ a: key() });
     const clear = [payload('typed by hand')];
-    expect(await createEncryptionCodec(ring).decode(clear)).toEqual(clear);
+    expect(await createEncryptionCodec(keyring).decode(clear)).toEqual(clear);
   });
 
   it('rejects a payload that is modified, truncated, or labeled with another key ID', async () => {
-    const { ring } = await openTestKeyring({ active: 'a', a: key(), b: key() });
-    const codec = createEncryptionCodec(ring);
+    const { ring: keyring } = await openTestKeyring({ active: 'a', a: key(), b: key() });
+    const codec = createEncryptionCodec(keyring);
     const [sealed] = await codec.encode([payload('x')]);
     const flipped = Buffer.from(sealed!.data!);
     flipped[20] = flipped[20]! ^ 1;
@@ -67,9 +67,9 @@ describe('createEncryptionCodec', () => {
   it('decrypts old payloads after a rotation, and names the missing key after it is removed', async () => {
     const entries: Record<string, string> = { old: key() };
     let now = 0;
-    const { ring } = await openTestKeyring(entries, { now: () => now });
+    const { ring: keyring } = await openTestKeyring(entries, { now: () => now });
     const { ring: late } = await openTestKeyring(entries, { now: () => 0 });
-    const codec = createEncryptionCodec(ring);
+    const codec = createEncryptionCodec(keyring);
     const before = await codec.encode([payload('before')]);
     Object.assign(entries, { active: 'new', new: key() });
     now = 31_000;
@@ -87,10 +87,10 @@ describe('createEncryptionCodec', () => {
   it('keeps the last valid keys when the keyring becomes invalid', async () => {
     const entries: Record<string, string> = { a: key() };
     let now = 0;
-    const { ring, faults } = await openTestKeyring(entries, { now: () => now });
+    const { ring: keyring, faults } = await openTestKeyring(entries, { now: () => now });
     entries['a'] = 'broken';
     now = 31_000;
-    expect((await ring.active()).id).toBe('a');
+    expect((await keyring.active()).id).toBe('a');
     expect(String(faults[0])).toMatch(/key "a" is not 32 bytes in base64/);
   });
 });

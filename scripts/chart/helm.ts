@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { findPrograms } from '../../local/binaries.js';
-import type { Progress } from '../../local/progress.js';
+import type { LocalProgress } from '../../local/progress.js';
 
 /** The timeout for `openHelm`. If Helm cannot be downloaded, the first call builds it. */
 export const HELM_INSTALL_TIMEOUT_MS = 30 * 60_000;
@@ -35,7 +35,7 @@ export interface Helm {
 export async function openHelm(options: {
   home: string;
   kubeconfig?: string;
-  progress: Progress;
+  progress: LocalProgress;
 }): Promise<Helm> {
   const { helm } = await findPrograms({ names: ['helm'], progress: options.progress });
   const env = {

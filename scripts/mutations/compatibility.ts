@@ -48,8 +48,8 @@ export const COMPATIBILITY_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'workflows/task-flow/scheduling.ts',
-        from: '...work(state, now), ...observation(state),',
-        to: '...observation(state), ...work(state, now),',
+        from: '...planWork(state, now),\n    ...planObservation(state),',
+        to: '...planObservation(state), ...planWork(state, now),',
       },
     ],
     guards: REPLAY,
@@ -61,8 +61,8 @@ export const COMPATIBILITY_MUTATIONS: readonly Mutation[] = [
       { file: 'workflows/placement/retire.ts', from: '  await effects.release();\n', to: '' },
       {
         file: 'workflows/placement/retire.ts',
-        from: '    await clearUp(life, [a, b]);\n',
-        to: '    await effects.release();\n    await clearUp(life, [a, b]);\n',
+        from: 'await cleanUp(placement, [a, b]);',
+        to: '    await effects.release();\n    await cleanUp(placement, [a, b]);\n',
       },
     ],
     guards: REPLAY,
@@ -73,7 +73,7 @@ export const COMPATIBILITY_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'workflows/migration/cleaning.ts',
-        from: '  const leftovers = await removeShared(run, deadline);\n',
+        from: 'const leftovers = await removeSharedObjects(run, deadline);',
         to: '',
       },
       {

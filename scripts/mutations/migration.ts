@@ -16,8 +16,8 @@ export const MIGRATION_MUTATIONS: readonly Mutation[] = [
   }),
   migrationMutation('revoke', 'the credential is revoked before its clusters are secured', {
     file: 'workflows/migration/shared-objects.ts',
-    from: 'dependants.size > 0',
-    to: 'dependants.size < 0',
+    from: 'dependents.size > 0',
+    to: 'dependents.size < 0',
   }),
   migrationMutation('old-proof', 'a cluster is deleted on a proof of any age', {
     file: 'components/migration/hub-agent/source/steps.ts',
@@ -31,7 +31,7 @@ export const MIGRATION_MUTATIONS: readonly Mutation[] = [
   }),
   migrationMutation('late-arrival', 'arrival is not checked again after a rejection', {
     file: 'components/migration/hub-agent/target/copy.ts',
-    from: 'hasArrived((await welcome(context, name)).work)',
+    from: 'hasKlusterletArrived((await acceptIfArrived(context, name)).work)',
     to: 'false',
   }),
 ];

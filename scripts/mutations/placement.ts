@@ -7,8 +7,8 @@ export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'activities/placement/works.ts',
-        from: "> 0) return { kind: 'Superseded', token: there };\n  return undefined;",
-        to: "> 1e9) return { kind: 'Superseded', token: there };\n  return undefined;",
+        from: "> 0)\n    return { kind: 'Superseded', token: existingToken };\n  return undefined;",
+        to: "> 1e9) return { kind: 'Superseded', token: existingToken };\n  return undefined;",
       },
     ],
     guards: [{ kind: 'servers', files: ['test/placement/authority.test.ts'], titled: 'an old token' }],
@@ -19,8 +19,8 @@ export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'activities/placement/decision.ts',
-        from: 'compareTokens(current, token) > 0',
-        to: 'compareTokens(current, token) > 1e9',
+        from: 'compareFencingTokens(current, token) > 0',
+        to: 'compareFencingTokens(current, token) > 1e9',
       },
     ],
     guards: [{ kind: 'servers', files: ['test/placement/authority.test.ts'], titled: 'an old token' }],
@@ -43,7 +43,7 @@ export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'workflows/placement/checks.ts',
-        from: 'isOurs && isReady(answerOf(context.obs, target))',
+        from: 'isOurs && isVrgReady(clusterAnswerOf(context.obs, target))',
         to: 'isOurs',
       },
     ],
@@ -70,7 +70,11 @@ export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
     name: 'pl-retained',
     breaks: 'the retained decision is removed although the target is not currently Ready',
     edits: [
-      { file: 'workflows/placement/checks.ts', from: 'isReady(target) && isPrimary(target)', to: 'true' },
+      {
+        file: 'workflows/placement/checks.ts',
+        from: 'isVrgReady(target) && isVrgPrimary(target)',
+        to: 'true',
+      },
     ],
     guards: [{ kind: 'tests', files: ['test/fuzz/placement'] }],
   },

@@ -46,7 +46,7 @@ export const PLAN_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'crd-bridge/plan/lock/plan-state.ts',
-        from: 'if (holder !== undefined && !holds(holder, execution)) return undefined;',
+        from: 'if (holder !== undefined && !isPlanLockHeldBy(holder, execution)) return undefined;',
         to: 'if (holder !== undefined && holder.name === "") return undefined;',
       },
     ],
@@ -105,8 +105,8 @@ export const PLAN_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'api/core/seal.ts',
-        from: "return isRight ? { kind: 'sealed' } : { kind: 'wrong' };",
-        to: "return isRight || text !== '' ? { kind: 'sealed' } : { kind: 'wrong' };",
+        from: "return isValid ? { kind: 'sealed' } : { kind: 'wrong' };",
+        to: "return isValid || text !== '' ? { kind: 'sealed' } : { kind: 'wrong' };",
       },
     ],
     guards: [
@@ -134,8 +134,8 @@ export const PLAN_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'activities/plan/actions/job/job-pods.ts',
-        from: 'const pods = found.filter(isLive);',
-        to: 'const pods = found.filter((pod) => isLive(pod) && pod.metadata.deletionTimestamp === undefined);',
+        from: 'const pods = found.filter(isLivePod);',
+        to: 'const pods = found.filter((pod) => isLivePod(pod) && pod.metadata.deletionTimestamp === undefined);',
       },
     ],
     guards: [{ kind: 'tests', files: ['activities/plan/actions/job/job-pods.test.ts'] }],

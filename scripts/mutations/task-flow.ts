@@ -55,7 +55,7 @@ export const TASK_FLOW_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'components/task-flow/oceanbase/operation/switchover.ts',
-        from: '{ ...notes.sent, ...doubt }',
+        from: '{ ...notes.sent, ...possiblySent }',
         to: '{ ...notes.sent }',
       },
     ],

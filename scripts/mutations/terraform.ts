@@ -49,8 +49,8 @@ export const TERRAFORM_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'components/terraform/server/http/bodies.ts',
-        from: "if (found !== said) throw new Refusal('DigestMismatch', `the body has digest",
-        to: "if (found === '') throw new Refusal('DigestMismatch', `the body has digest",
+        from: "if (found !== declared)\n      throw new RequestRefused('DigestMismatch', `the body has digest",
+        to: "if (found === '') throw new RequestRefused('DigestMismatch', `the body has digest",
       },
     ],
     guards: [{ kind: 'servers', files: ['test/terraform/server.test.ts'] }],

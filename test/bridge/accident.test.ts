@@ -1,5 +1,5 @@
 /**
- * A failover never starts accidentally, late or twice (docs/dev/contracts/plans.md#start). Runs against real servers.
+ * A failover never starts accidentally, late or twice (docs/dev/contracts/plans/5-executions.md#starting-an-execution). Runs against real servers.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-/** Attempts, timeouts and HTTP requests of real actions in real runs (docs/dev/contracts/plans.md#3-actions). */
+/** Attempts, timeouts and HTTP requests of real actions in real runs (docs/dev/contracts/plans/3-actions.md#3-actions). */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
  * Ordering and failure handling on real servers: what runs, what is skipped and why
- * (docs/dev/contracts/plans.md#4-order-and-failure).
+ * (docs/dev/contracts/plans/4-ordering.md#4-ordering-and-failure-handling).
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Action, DRPlanExecution, DRPlanSpec, DRWorkflowSpec, Stage } from '../../api/plan/types.js';

@@ -1,4 +1,4 @@
-/** Reverts on real servers: what is undone, in which order, and what remains (docs/dev/contracts/plans.md#revert). */
+/** Reverts on real servers: what is undone, in which order, and what remains (docs/dev/contracts/plans/5-executions.md#revert). */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';

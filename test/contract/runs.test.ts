@@ -1,4 +1,4 @@
-/** The lifecycle of executions and its effect on their plan (docs/dev/contracts/plans.md#5-executions). */
+/** The lifecycle of executions and its effect on their plan (docs/dev/contracts/plans/5-executions.md#5-executions). */
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';

@@ -1,6 +1,6 @@
 /**
  * Tests the rendered parameters and templates that reach an HTTP server and the cluster
- * (docs/dev/contracts/plans.md#2-parameters-and-templates).
+ * (docs/dev/contracts/plans/2-parameters.md#2-parameters-and-templates).
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { DRPlanExecution } from '../../api/plan/types.js';

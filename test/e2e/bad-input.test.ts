@@ -286,7 +286,7 @@ describe('an execution', () => {
       http('a', 'http://127.0.0.1:9/down', { retryPolicy: { limit: 1, interval: '50ms' } }),
       /127\.0\.0\.1:9.*(refused|ECONNREFUSED)/s,
     ],
-    ['targets a blocked address', http('a', 'http://169.254.169.254/latest/meta-data'), /169\.254\.169\.254/],
+    ['targets a blocked address', http('a', 'http://0.0.0.0:9/'), /0\.0\.0\.0/, 'EgressRefused'],
     [
       'writes a kind that is not installed',
       manifest('apiVersion: nowhere.io/v1\nkind: Widget\nmetadata: {name: w}'),

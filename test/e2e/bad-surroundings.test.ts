@@ -61,7 +61,7 @@ afterAll(() => {
 /** Returns environment variables that work here. The certificate settings are file names in the test directory. */
 const buildEnv = (tls: { ca?: string; cert?: string; key?: string }): Record<string, string> => ({
   DROVER_KUBECONFIG: servers.kubeconfig,
-  DROVER_SEAL_RING: dataPaths(servers.dataDir).sealRing,
+  DROVER_SEAL_RING: dataPaths(servers.dataDir).sealKeyring,
   TEMPORAL_ADDRESS: temporal.address,
   TEMPORAL_NAMESPACE: servers.temporalNamespace,
   ...(tls.ca !== undefined && { TEMPORAL_TLS_SERVER_CA_CERT_PATH: join(folder, tls.ca) }),

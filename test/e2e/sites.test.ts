@@ -42,7 +42,7 @@ async function startSiteWorker(site: string): Promise<() => void> {
       TEMPORAL_ADDRESS: servers.temporal,
       TEMPORAL_NAMESPACE: servers.temporalNamespace,
       DROVER_HEALTH_PORT: String(port),
-      DROVER_SEAL_RING: paths.sealRing,
+      DROVER_SEAL_RING: paths.sealKeyring,
       DROVER_CONTROLLER_IDENTITY: 'true',
       DROVER_EGRESS_ALLOW_LOOPBACK: 'true',
     },

@@ -57,7 +57,7 @@ async function startOldVersionProxy(target: string): Promise<string> {
 function startBridge(address: string): { waitForOutcome: () => Promise<string>; exited: Promise<unknown[]> } {
   const env = {
     DROVER_KUBECONFIG: servers.kubeconfig,
-    DROVER_SEAL_RING: dataPaths(servers.dataDir).sealRing,
+    DROVER_SEAL_RING: dataPaths(servers.dataDir).sealKeyring,
     DROVER_HEALTH_PORT: '0',
     TEMPORAL_ADDRESS: address,
     TEMPORAL_NAMESPACE: servers.temporalNamespace,

@@ -1,6 +1,6 @@
 /**
  * Generates executions of a plan: runs that succeed, fail, are cancelled or keep running, and reverts of those runs.
- * Expected results come from the documented revert rules (docs/dev/contracts/plans.md#revert), not from the code.
+ * Expected results come from the documented revert rules (docs/dev/contracts/plans/5-executions.md#revert), not from the code.
  */
 import type { Dice } from './dice.js';
 import type { Fields } from './fields.js';

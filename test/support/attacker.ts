@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { bundleWorkflowCode, DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker';
 import type { Client } from '@temporalio/client';
 import { compressingConverter } from '../../runtime/compression.js';
-import type { ForgeryResult, Forgery, forge, say } from './forger.js';
+import type { ForgeryResult, Forgery, forge, send } from './forger.js';
 import { servers } from './servers.js';
 
 export interface Attacker {
@@ -56,7 +56,7 @@ export async function openAttacker(
     forgeAs: ({ type, workflowId }, ...forgeries) =>
       temporal.workflow.execute<typeof forge>(type, { taskQueue, workflowId, args: [forgeries] }),
     async completeAs(workflowId, result) {
-      await temporal.workflow.execute<typeof say>('say', { taskQueue, workflowId, args: [result] });
+      await temporal.workflow.execute<typeof send>('say', { taskQueue, workflowId, args: [result] });
     },
     async occupy(workflowId) {
       await temporal.workflow.start('say', { taskQueue: `${taskQueue}-nobody`, workflowId });

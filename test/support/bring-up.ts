@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { up } from '../../local/index.js';
-import type { Progress, UpResult } from '../../local/index.js';
+import type { LocalProgress, UpResult } from '../../local/index.js';
 import { dataPaths } from '../../local/paths.js';
 import { stopProcess } from '../../local/processes.js';
 import { isRecordedProcessAlive, readState } from '../../local/state.js';
@@ -33,7 +33,7 @@ const overrideMarker = (dataDir: string, component: (typeof COMPONENTS)[number])
 export async function bringUp(
   dataDir: string,
   { bridge = {}, worker = {} }: StackSettings = {},
-  progress: Progress = () => undefined,
+  progress: LocalProgress = () => undefined,
 ): Promise<UpResult> {
   const result = await up({
     dataDir,

@@ -21,7 +21,7 @@ export function forge(forgeries: readonly Forgery[]): Promise<ForgeryResult[]> {
 }
 
 /** Completes immediately with its argument as the result. */
-export const say = (result: unknown): Promise<unknown> => Promise.resolve(result);
+export const send = (result: unknown): Promise<unknown> => Promise.resolve(result);
 
 async function schedule(forgery: Forgery): Promise<ForgeryResult> {
   try {

@@ -11,7 +11,7 @@ import { servers } from './servers.js';
 export { createRandomKeySealer } from '../../activities/core/testing/random-key-sealer.js';
 
 /** The keyring file of the stack's bridge and worker. */
-export const stackKeyringFile = (): string => dataPaths(servers.dataDir).sealRing;
+export const stackKeyringFile = (): string => dataPaths(servers.dataDir).sealKeyring;
 
 /** Returns a sealer with the same keys as the stack's bridge and worker. */
 export async function stackSealer(): Promise<Sealer> {

@@ -337,7 +337,7 @@ describe('an archive', () => {
     expect(await fetch(run, { allowLoopback: false })).toMatchObject({ reason: 'EgressRefused' });
     expect(requestedPaths).toEqual([]);
     const moved = serveArchive('/b', Buffer.from(''));
-    pages.set('/b', { status: 302, location: 'http://169.254.169.254/latest' });
+    pages.set('/b', { status: 302, location: `http://0.0.0.0:${(web.address() as AddressInfo).port}/a` });
     expect(await expectRefusal(moved)).toMatchObject({ reason: 'EgressRefused' });
   });
 });

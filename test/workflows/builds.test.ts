@@ -74,7 +74,7 @@ it('the worker reports its build and makes it current when DROVER_PIN_RUNS is se
     args: ['dist/programs/worker.js'],
     env: {
       DROVER_KUBECONFIG: servers.kubeconfig,
-      DROVER_SEAL_RING: dataPaths(servers.dataDir).sealRing,
+      DROVER_SEAL_RING: dataPaths(servers.dataDir).sealKeyring,
       TEMPORAL_ADDRESS: temporal.address,
       TEMPORAL_NAMESPACE: namespace,
       DROVER_PIN_RUNS: 'true',

@@ -53,7 +53,7 @@ export interface ObjectRef {
 }
 
 /**
- * One status update for an object (docs/dev/adr/0004-mirror-merge.md). The bridge drops updates with an older epoch, or
+ * One status update for an object (docs/dev/adr/0004-status-mirroring.md). The bridge drops updates with an older epoch, or
  * with an older sequence number from the same source.
  */
 export interface MirrorEnvelope<U = unknown> {

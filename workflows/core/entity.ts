@@ -86,7 +86,7 @@ export async function openEntity<S, C, U>(
     (await verifySealed(entity, { desired: input.desired })) &&
     (input.retire === undefined || (await verifySealed(entity, { retire: input.retire })));
   if (!isVerified)
-    throw ApplicationFailure.nonRetryable(`nobody vouches for ${entity.workflowId}`, 'NotSealed');
+    throw ApplicationFailure.nonRetryable(`the input of ${entity.workflowId} has no valid seal`, 'NotSealed');
   let last = carried?.sequence ?? 0;
   // Sequence numbers follow the clock, so that after a reset they are still higher than any already in status.
   const next = (): number => (last = Math.max(last + 1, Date.now()));

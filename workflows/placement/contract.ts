@@ -1,6 +1,6 @@
 /**
  * The placement contract between the bridge, client, worker, activities and workflows
- * (docs/dev/contracts/placement.md). Only names, tokens and small facts pass through Temporal, never a manifest, a
+ * (docs/dev/contracts/placement/1-resources.md). Only names, tokens and small facts pass through Temporal, never a manifest, a
  * Secret or the content of an S3 store. Access to Temporal grants no authority: every request carries the bridge's
  * seal, and every activity verifies it (P16).
  *

@@ -45,7 +45,7 @@ export const settlementWorkflowId = (stageId: string): string => `${stageId}${SE
 export const SETTLEMENT_SUFFIX = '/settle';
 
 /** Called `operationType` in bcs-drplan-controller. */
-export type Operation = 'Execute' | 'Revert';
+export type PlanOperation = 'Execute' | 'Revert';
 
 /** The location of a run's snapshot: `parts` ControllerRevisions named `name`, `name-1` and so on. */
 export interface SnapshotRef {
@@ -64,7 +64,7 @@ export interface RunIdentity {
   name: string;
   uid: string;
   plan: { name: string; namespace: string; uid: string };
-  operation: Operation;
+  operation: PlanOperation;
   /** Absent if the execution sets no mode. A Revert has mode Rollback. */
   mode?: string;
   runMode: string;

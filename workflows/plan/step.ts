@@ -9,7 +9,7 @@ import { helperActivities } from './options.js';
 import type { SeriesSetup } from './series.js';
 
 /**
- * Runs an action that waits in the workflow itself (docs/dev/contracts/plans.md#other-types). It holds no worker slot,
+ * Runs an action that waits in the workflow itself (docs/dev/contracts/plans/3-actions.md#other-action-types-and-options). It holds no worker slot,
  * so it can take days. It always returns an outcome, and a cancel ends it immediately.
  */
 export async function runWorkflowStep(series: SeriesSetup, step: StepInput): Promise<ActionOutcome> {

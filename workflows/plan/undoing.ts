@@ -63,7 +63,7 @@ async function undoStages(
   return { left: [] };
 }
 
-/** Runs a Revert, which undoes its target execution (docs/dev/contracts/plans.md#revert). */
+/** Runs a Revert, which undoes its target execution (docs/dev/contracts/plans/5-executions.md#revert). */
 export async function revert(context: RunContext): Promise<RunConclusion> {
   const { input, stages } = context;
   const { failed, left } = await undoStages(

@@ -6,10 +6,10 @@ import { stageOfStep } from './phases.js';
 import type { RunEnd } from './phases.js';
 import { summarizeInDoubt, applyMovesToRows, finalizeResourceRows } from './resources.js';
 import { cancelledEnd, pinOf } from './run-context.js';
-import type { RunContext } from './run-context.js';
+import type { TfRunContext } from './run-context.js';
 
 /** Applies the plan, at most once. */
-export async function applyPlan(run: RunContext): Promise<RunEnd> {
+export async function applyPlan(run: TfRunContext): Promise<RunEnd> {
   const { status } = run;
   status.enter('restoring_plan');
   const watch = createApplyMonitor(run);
@@ -21,7 +21,7 @@ export async function applyPlan(run: RunContext): Promise<RunEnd> {
  * Copies an apply's progress into the status, and raises a problem if stopping or saving the state takes too long
  * (T7.7, T8.6).
  */
-function createApplyMonitor(run: RunContext): {
+function createApplyMonitor(run: TfRunContext): {
   onUpdate: (onUpdate: OperationUpdate) => void;
   close: () => void;
 } {
@@ -81,7 +81,10 @@ function createApplyMonitor(run: RunContext): {
   };
 }
 
-function evaluateApplyEnd(run: RunContext, { verdict, inDoubt, outputs, state }: OperationEndUpdate): RunEnd {
+function evaluateApplyEnd(
+  run: TfRunContext,
+  { verdict, inDoubt, outputs, state }: OperationEndUpdate,
+): RunEnd {
   const { status } = run;
   if (verdict.kind === 'revoked') {
     return run.isCancelled()

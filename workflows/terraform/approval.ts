@@ -3,14 +3,14 @@ import { formatDuration } from '../../api/core/duration.js';
 import { bridgeActivities } from '../core/bridge-activities.js';
 import type { TfRunBridgeActivities } from './contract-bridge.js';
 import { cancelledEnd, pinOf } from './run-context.js';
-import type { RunContext } from './run-context.js';
+import type { TfRunContext } from './run-context.js';
 import type { RunEnd } from './phases.js';
 
 /**
  * Waits until the plan has enough approvals, is rejected, or times out, whichever happens first (T6.4). An auto-apply
  * workspace gets its permit from the bridge instead (T6.6).
  */
-export async function awaitPlanApproval(run: RunContext): Promise<RunEnd | undefined> {
+export async function awaitPlanApproval(run: TfRunContext): Promise<RunEnd | undefined> {
   const { input, status, state } = run;
   const { autoApply, approval } = pinOf(run);
   const { plan } = state;

@@ -1,6 +1,6 @@
 /**
  * The contract between the bridge, client, worker, activities and workflows of Terraform runs
- * (docs/dev/contracts/terraform.md). Only names, references, digests and small facts pass through Temporal: never a
+ * (docs/dev/contracts/terraform/1-resources.md). Only names, references, digests and small facts pass through Temporal: never a
  * variable, plan, state, token or log line (T17.2). Access to Temporal grants no trust. The authoritative data is in
  * the server's store, and only the bridge writes it (T2.6).
  *

@@ -1,7 +1,7 @@
 import { bridgeActivities } from '../core/bridge-activities.js';
 import type { RunEvent } from './contract.js';
 import type { TfRunBridgeActivities } from './contract-bridge.js';
-import type { RunContext } from './run-context.js';
+import type { TfRunContext } from './run-context.js';
 import type { RunEnd } from './phases.js';
 import { callStageTasks } from './run-tasks.js';
 import { releaseWorkspaceSlot, leaveQueue } from './turn.js';
@@ -10,7 +10,7 @@ import { releaseWorkspaceSlot, leaveQueue } from './turn.js';
  * Runs the steps between a run's main work and its terminal phase: post-apply tasks, releasing the slot, and follow-up
  * runs. These steps cannot be canceled, and never change how the run ends (T3.4).
  */
-export async function endRun(run: RunContext, end: RunEnd): Promise<void> {
+export async function endRun(run: TfRunContext, end: RunEnd): Promise<void> {
   const { state, status } = run;
   if (end.phase === 'applied') await callStageTasks(run, 'post_apply');
   if (state.turn !== undefined) {
@@ -44,7 +44,7 @@ function eventOf({ phase }: RunEnd): RunEvent {
 }
 
 /** Creates the triggered runs after a successful apply (T12.4). */
-async function fireTriggers({ input, status }: RunContext, { phase }: RunEnd): Promise<void> {
+async function fireTriggers({ input, status }: TfRunContext, { phase }: RunEnd): Promise<void> {
   const { tfCreateRun } = bridgeActivities<TfRunBridgeActivities>(input, 'trigger a run');
   const triggers = status.get('triggers') ?? [];
   if (triggers.length === 0) return;
@@ -84,7 +84,7 @@ async function fireTriggers({ input, status }: RunContext, { phase }: RunEnd): P
 }
 
 /** Creates a reconcile run to determine what the apply did (T8.8). */
-async function createReconcileRun({ input, status }: RunContext): Promise<void> {
+async function createReconcileRun({ input, status }: TfRunContext): Promise<void> {
   const { tfCreateRun } = bridgeActivities<TfRunBridgeActivities>(input, 'create the reconcile run');
   const created = await tfCreateRun({ object: input.object, create: { kind: 'reconcile' } });
   status.note(

@@ -13,7 +13,7 @@ import type { PinSummary } from './contract-bridge.js';
 import type { TfRunUpdate } from './contract-updates.js';
 import { now } from '../core/outcome.js';
 import type { tfNotify } from './notify.js';
-import type { RunContext } from './run-context.js';
+import type { TfRunContext } from './run-context.js';
 import type { RunStatus } from './run-status.js';
 
 /** The number of deliveries shown in status. */
@@ -22,7 +22,7 @@ type Row = NonNullable<TfRunUpdate['notifications']>[number];
 
 /** Sends notifications without blocking the run. */
 export interface RunNotifier {
-  notify: RunContext['notify'];
+  notify: TfRunContext['notify'];
   /** Resolves once all notification workflows have started. They outlive the run, but only if they have started. */
   allStarted: () => Promise<void>;
   /** Resolves once all deliveries have finished, or after a timeout. */
@@ -110,8 +110,8 @@ const SLOWDOWN_FACTOR = 6;
 /** Reports problems that need a user's attention, with repeated Events and one notification per reason. */
 export function createProblemReporter(
   times: TfTimes,
-  { status, notify }: Pick<RunContext, 'status' | 'notify'>,
-): RunContext['problems'] {
+  { status, notify }: Pick<TfRunContext, 'status' | 'notify'>,
+): TfRunContext['problems'] {
   const active = new Map<string, CancellationScope>();
 
   async function remind(reason: string, message: string): Promise<void> {

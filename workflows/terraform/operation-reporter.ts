@@ -18,7 +18,7 @@ const MIN_REPORT_INTERVAL_MS = 300;
 
 /** Reports an operation's progress to its run. */
 export interface OperationReporter {
-  update: (news: OperationUpdate) => void;
+  update: (progress: OperationUpdate) => void;
   /** Sets or clears the reason why the operation is waiting. */
   setWaiting: (waiting: WaitingReason | undefined) => void;
   /** Sends any pending report, and resolves once it is delivered. */
@@ -40,8 +40,15 @@ export function createOperationReporter({ parent, operation }: TfOperationInput)
   });
 
   /** Covers only what the run displays. Heartbeats and revisions are not worth a signal. */
-  const fingerprint = ({ news, waiting }: OperationReport): string =>
-    JSON.stringify([news?.step, news?.moves, news?.isInterrupted, news?.host, news?.state, waiting]);
+  const fingerprint = ({ news: progress, waiting }: OperationReport): string =>
+    JSON.stringify([
+      progress?.step,
+      progress?.moves,
+      progress?.isInterrupted,
+      progress?.host,
+      progress?.state,
+      waiting,
+    ]);
 
   function send(isLast: boolean): void {
     const next = fingerprint(report);
@@ -56,8 +63,8 @@ export function createOperationReporter({ parent, operation }: TfOperationInput)
   }
 
   return {
-    update: ({ end: _, ...news }) => {
-      report = { ...report, news };
+    update: ({ end: _, ...progress }) => {
+      report = { ...report, news: progress };
       send(false);
     },
     setWaiting: (waiting) => {

@@ -8,7 +8,7 @@ import type { OperationEndUpdate, OperationUpdate } from './contract-activities.
 import type { PinSummary, TfRunBridgeActivities } from './contract-bridge.js';
 import { followOperation } from './follow.js';
 import { pinOf } from './run-context.js';
-import type { LiveOperation, RunContext } from './run-context.js';
+import type { LiveOperation, TfRunContext } from './run-context.js';
 
 /** Returns where a run's operations execute. */
 export function executionPlaceOf({ executionMode, agentPool = '' }: PinSummary): ExecutionPlace {
@@ -21,7 +21,7 @@ export function executionPlaceOf({ executionMode, agentPool = '' }: PinSummary):
  * @param onUpdate called with the operation's progress updates
  */
 export async function runOperation(
-  run: RunContext,
+  run: TfRunContext,
   which: { kind: 'plan'; n: number } | { kind: 'apply' },
   onUpdate: (news: OperationUpdate) => void,
 ): Promise<OperationEndUpdate> {
@@ -66,7 +66,7 @@ interface StopContext {
  * Revokes an operation that has not started. A started plan is stopped. A started apply continues, because only a user
  * may interrupt it.
  */
-async function stopOperation(run: RunContext, stopping: StopContext): Promise<OperationEndUpdate> {
+async function stopOperation(run: TfRunContext, stopping: StopContext): Promise<OperationEndUpdate> {
   const { operation, scope, ended } = stopping;
   const reason = run.state.cancel?.reason ?? 'the run was cancelled';
   const revoke = () =>
@@ -91,7 +91,7 @@ async function stopOperation(run: RunContext, stopping: StopContext): Promise<Op
 }
 
 async function stopStartedOperation(
-  run: RunContext,
+  run: TfRunContext,
   { operation, ended }: Omit<StopContext, 'scope'>,
   reason: string,
 ): Promise<OperationEndUpdate> {
@@ -116,7 +116,7 @@ async function stopStartedOperation(
 
 /** Follows an operation again after it started despite the cancellation of its workflow. */
 function followAgain(
-  { input, times, state }: RunContext,
+  { input, times, state }: TfRunContext,
   { id, onUpdate }: LiveOperation,
 ): Promise<OperationEndUpdate> {
   const ownId = workflowInfo().workflowId;

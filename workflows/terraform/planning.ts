@@ -11,13 +11,13 @@ import { nextStepAfterPlan, stageOfStep } from './phases.js';
 import type { RunEnd } from './phases.js';
 import { buildPlannedRows } from './resources.js';
 import { cancelledEnd, failedEnd, pinOf } from './run-context.js';
-import type { RunContext } from './run-context.js';
+import type { TfRunContext } from './run-context.js';
 
 /** A plan whose runner is proven dead is retried twice (T7.4). */
 const MAX_PLANS = 3;
 
 /** Fetches configuration and variables. */
-export async function fetchInputs(run: RunContext): Promise<RunEnd | undefined> {
+export async function fetchInputs(run: TfRunContext): Promise<RunEnd | undefined> {
   const { input, status, forward } = run;
   status.enter('fetching');
   try {
@@ -32,7 +32,7 @@ export async function fetchInputs(run: RunContext): Promise<RunEnd | undefined> 
 }
 
 /** Runs the plan, and retries it if its runner is proven dead. */
-export async function runPlanWithRetries(run: RunContext): Promise<RunEnd | undefined> {
+export async function runPlanWithRetries(run: TfRunContext): Promise<RunEnd | undefined> {
   run.status.enter('init');
   run.notify('task_planning');
   for (let n = 1; n <= MAX_PLANS; n += 1) {
@@ -57,7 +57,7 @@ export async function runPlanWithRetries(run: RunContext): Promise<RunEnd | unde
 }
 
 /** Records a plan's result. Returns undefined if the run continues. */
-function evaluatePlanEnd(run: RunContext, end: OperationEndUpdate): RunEnd | undefined | 'again' {
+function evaluatePlanEnd(run: TfRunContext, end: OperationEndUpdate): RunEnd | undefined | 'again' {
   const { verdict, engine } = end;
   if (engine !== undefined) run.status.progress({ engineVersion: `${engine.name} ${engine.version}` });
   if (verdict.kind === 'revoked') return 'again';
@@ -84,7 +84,7 @@ function evaluatePlanEnd(run: RunContext, end: OperationEndUpdate): RunEnd | und
   }
 }
 
-function publishPlan(run: RunContext, { digest, facts }: { digest: string; facts: PlanFacts }): void {
+function publishPlan(run: TfRunContext, { digest, facts }: { digest: string; facts: PlanFacts }): void {
   const { add, change, destroy } = facts;
   run.status.set('plan', {
     changesAdd: add,
@@ -111,7 +111,7 @@ function summarizeDrift({ hasChanges, drifted, driftedCount, outputs }: PlanFact
 }
 
 /** Returns how the run ends after its plan, or undefined if there are changes to approve and apply. */
-export function endAfterPlan(run: RunContext): RunEnd | undefined {
+export function endAfterPlan(run: TfRunContext): RunEnd | undefined {
   const next = nextStepAfterPlan(pinOf(run).type, run.state.plan?.facts.hasChanges ?? false);
   return next === 'decide' ? undefined : next;
 }

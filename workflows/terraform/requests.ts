@@ -5,7 +5,7 @@ import { REQUEST_UPDATE } from './contract.js';
 import type { RequestNotice, RequestOutcome } from './contract.js';
 import type { ConfirmedRequest, RequestContext, TfRunBridgeActivities } from './contract-bridge.js';
 import { cancelRun } from './run-cancel.js';
-import type { RunContext } from './run-context.js';
+import type { TfRunContext } from './run-context.js';
 import { isTerminalRunPhase } from '../../api/terraform/run-ends.js';
 import { TF_RUN_STAGES } from './phases.js';
 import { overridableTasks, overrideTask } from './run-tasks.js';
@@ -17,7 +17,7 @@ const MAX_ID = 253;
  * Handles manual requests for the run. The update carries only an ID. The bridge reads the request and checks that the
  * user is authorized (T1.8). The same ID always gets the same outcome.
  */
-export function listenForRequests(run: RunContext): void {
+export function listenForRequests(run: TfRunContext): void {
   const outcomes = new Map<string, Promise<RequestOutcome>>();
   setHandler(
     requestUpdate,
@@ -39,7 +39,7 @@ export function listenForRequests(run: RunContext): void {
   );
 }
 
-async function handleRequest(run: RunContext, id: string): Promise<RequestOutcome> {
+async function handleRequest(run: TfRunContext, id: string): Promise<RequestOutcome> {
   const { input } = run;
   const { tfConfirmRequest } = bridgeActivities<TfRunBridgeActivities>(input, 'confirm a request');
   const confirmed = await tfConfirmRequest({ object: input.object, id, context: buildRequestContext(run) });
@@ -55,7 +55,7 @@ async function handleRequest(run: RunContext, id: string): Promise<RequestOutcom
   return outcome;
 }
 
-function buildRequestContext(run: RunContext): RequestContext {
+function buildRequestContext(run: TfRunContext): RequestContext {
   const { operation, plan, pendingApproval } = run.state;
   const overridable = overridableTasks(run);
   return {
@@ -77,7 +77,7 @@ const done = (message: string): RequestOutcome => ({ kind: 'done', message });
 const refuse = (reason: string, message: string): RequestOutcome => ({ kind: 'refused', reason, message });
 
 /** Applies a confirmed request to the run's current state, which may have changed during the call to the bridge. */
-function applyRequest(run: RunContext, confirmed: ConfirmedRequest): RequestOutcome {
+function applyRequest(run: TfRunContext, confirmed: ConfirmedRequest): RequestOutcome {
   switch (confirmed.kind) {
     case 'refused':
       return refuse(confirmed.reason, confirmed.message);
@@ -104,7 +104,7 @@ function applyRequest(run: RunContext, confirmed: ConfirmedRequest): RequestOutc
 }
 
 function handleAnswer(
-  run: RunContext,
+  run: TfRunContext,
   request: Extract<ConfirmedRequest, { kind: 'answer' }>,
 ): RequestOutcome {
   const { pendingApproval } = run.state;
@@ -131,7 +131,7 @@ function handleAnswer(
 
 /** Takes effect only until the state is saved (T12.3). */
 function toggleTrigger(
-  run: RunContext,
+  run: TfRunContext,
   { name, isOn, user, at }: Extract<ConfirmedRequest, { kind: 'trigger' }>,
 ): RequestOutcome {
   const { stage, phase } = run.status.place();
@@ -152,7 +152,7 @@ function toggleTrigger(
 }
 
 function handleCancel(
-  run: RunContext,
+  run: TfRunContext,
   { user, interrupt }: Extract<ConfirmedRequest, { kind: 'cancel' }>,
 ): RequestOutcome {
   const { operation } = run.state;

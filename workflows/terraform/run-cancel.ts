@@ -1,11 +1,11 @@
 import type { CancelRecord } from '../core/contract.js';
 import type { RequestOutcome } from './contract.js';
-import type { RunContext } from './run-context.js';
+import type { TfRunContext } from './run-context.js';
 import { cancelEffect } from './phases.js';
 
 /** Cancels a run, as far as its current stage allows (T15). Repeated cancellations have no further effect. */
 export function cancelRun(
-  run: Pick<RunContext, 'state' | 'status' | 'forward'>,
+  run: Pick<TfRunContext, 'state' | 'status' | 'forward'>,
   record: CancelRecord,
 ): RequestOutcome {
   const { state, status, forward } = run;
@@ -45,7 +45,7 @@ const NEEDS_INTERRUPT =
   'the engine is applying, and a cancel does not stop it. To interrupt it and save its state, cancel with interrupt';
 
 /** Emits an Event that explains why a cancellation was not executed. */
-export function reportCancelNeedsInterrupt({ status }: Pick<RunContext, 'status'>): void {
+export function reportCancelNeedsInterrupt({ status }: Pick<TfRunContext, 'status'>): void {
   status.note({
     key: 'cancel-needs-interrupt',
     type: 'Warning',

@@ -27,7 +27,7 @@ export interface CompletedPlan {
 }
 
 /** The context shared by all steps of a run. */
-export interface RunContext {
+export interface TfRunContext {
   input: TfRunInput;
   times: TfTimes;
   /** This run's entry in the workspace's queue. */
@@ -36,7 +36,7 @@ export interface RunContext {
   /** The scope of work that ends immediately when the run is canceled. */
   forward: CancellationScope;
   /** Mutated in place. */
-  state: RunState;
+  state: TfRunState;
   isCancelled: () => boolean;
   /** Withdraws a cancellation that arrived too late to take effect. */
   withdrawCancel: () => void;
@@ -50,7 +50,7 @@ export interface RunContext {
 }
 
 /** What a run has learned and decided so far. */
-export interface RunState {
+export interface TfRunState {
   /** The workspace has granted the run its turn. */
   isGranted: boolean;
   /** The run has requested a turn. */
@@ -74,12 +74,12 @@ export interface RunState {
 }
 
 /** Returns the pin of a run that must already be pinned. */
-export function pinOf({ state }: RunContext): PinSummary {
+export function pinOf({ state }: TfRunContext): PinSummary {
   if (state.pin === undefined) throw new Error('not pinned yet');
   return state.pin;
 }
 
-export function cancelledEnd({ state }: RunContext): RunEnd {
+export function cancelledEnd({ state }: TfRunContext): RunEnd {
   const { requestedBy, reason } = state.cancel ?? {};
   const by = requestedBy === undefined ? '' : ` by ${requestedBy}`;
   const why = reason === undefined ? '' : `: ${reason}`;

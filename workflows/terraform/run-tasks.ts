@@ -16,12 +16,12 @@ import type { PinnedTask } from './contract-bridge.js';
 import { callsRunTasks, stageOfTasks } from './phases.js';
 import type { RunEnd } from './phases.js';
 import { cancelledEnd, failedEnd, pinOf } from './run-context.js';
-import type { RunContext } from './run-context.js';
+import type { TfRunContext } from './run-context.js';
 import { awaitTaskResults, isTaskFinal } from './task-stage.js';
 import type { tfTaskStage } from './task-stage.js';
 
 /** Calls the tasks of a stage. The run continues only if all mandatory tasks pass (T10.6). */
-export async function callStageTasks(run: RunContext, stage: TaskStage): Promise<RunEnd | undefined> {
+export async function callStageTasks(run: TfRunContext, stage: TaskStage): Promise<RunEnd | undefined> {
   const tasks = tasksOf(run, stage);
   if (tasks.length === 0) return undefined;
   run.status.enter(stageOfTasks(stage));
@@ -31,7 +31,7 @@ export async function callStageTasks(run: RunContext, stage: TaskStage): Promise
   return stage === 'post_apply' ? undefined : awaitOverrides(run, stage, tasks);
 }
 
-function tasksOf(run: RunContext, stage: TaskStage): PinnedTask[] {
+function tasksOf(run: TfRunContext, stage: TaskStage): PinnedTask[] {
   const { tasks, type } = pinOf(run);
   return callsRunTasks(type) ? tasks.filter(({ stages }) => stages.includes(stage)) : [];
 }
@@ -39,7 +39,7 @@ function tasksOf(run: RunContext, stage: TaskStage): PinnedTask[] {
 const keyOf = ({ stage, name }: Pick<TaskResult, 'stage' | 'name'>): string => `${stage}/${name}`;
 
 /** Records task results. An overridden result stays overridden. */
-function recordTaskResults({ state, status }: RunContext, results: readonly TaskResult[]): void {
+function recordTaskResults({ state, status }: TfRunContext, results: readonly TaskResult[]): void {
   for (const result of results) {
     const known = state.tasks.get(keyOf(result));
     if (known?.overrideBy !== undefined) continue;
@@ -49,13 +49,13 @@ function recordTaskResults({ state, status }: RunContext, results: readonly Task
 }
 
 /** Displays the reported progress of unfinished tasks. It never drives a decision, because anyone can send a signal. */
-export function previewTaskResults({ state, status }: RunContext, reported: readonly TaskResult[]): void {
+export function previewTaskResults({ state, status }: TfRunContext, reported: readonly TaskResult[]): void {
   const own = [...state.tasks.values()];
   const isKnown = (hint: TaskResult): boolean => own.some((result) => keyOf(result) === keyOf(hint));
   status.set('tasks', [...own, ...reported.filter((hint) => !isKnown(hint) && !isTaskFinal(hint))]);
 }
 
-async function runTaskStage(run: RunContext, stage: TaskStage, tasks: PinnedTask[]): Promise<TaskResult[]> {
+async function runTaskStage(run: TfRunContext, stage: TaskStage, tasks: PinnedTask[]): Promise<TaskResult[]> {
   const { input, times, forward } = run;
   const own = workflowInfo().workflowId;
   const task: TfTaskStageInput = {
@@ -102,7 +102,7 @@ const isPassed = ({ status }: TaskResult): boolean =>
 
 /** Returns the mandatory tasks of a stage that did not pass, including those without a result. */
 function findBlockingTasks(
-  { state }: RunContext,
+  { state }: TfRunContext,
   stage: TaskStage,
   tasks: readonly PinnedTask[],
 ): PinnedTask[] {
@@ -113,7 +113,7 @@ function findBlockingTasks(
 }
 
 async function awaitOverrides(
-  run: RunContext,
+  run: TfRunContext,
   stage: TaskStage,
   tasks: readonly PinnedTask[],
 ): Promise<RunEnd | undefined> {
@@ -138,7 +138,11 @@ async function awaitOverrides(
   return run.isCancelled() ? cancelledEnd(run) : end();
 }
 
-function describeFailedTasks({ state }: RunContext, stage: TaskStage, tasks: readonly PinnedTask[]): string {
+function describeFailedTasks(
+  { state }: TfRunContext,
+  stage: TaskStage,
+  tasks: readonly PinnedTask[],
+): string {
   const descriptions = tasks.map(({ name }) => {
     const { status = 'no result', message } = state.tasks.get(keyOf({ stage, name })) ?? {};
     return `"${name}" (${status}${message === undefined ? '' : `: ${message}`})`;
@@ -150,7 +154,7 @@ function describeFailedTasks({ state }: RunContext, stage: TaskStage, tasks: rea
  * Returns the tasks that can be overridden now. For a mandatory task, an override unblocks the run. For an advisory
  * task, it records who acknowledged the result.
  */
-export function overridableTasks({ state }: RunContext): string[] {
+export function overridableTasks({ state }: TfRunContext): string[] {
   const advisoryNames = new Set(
     (state.pin?.tasks ?? []).flatMap(({ name, enforcementLevel }) =>
       enforcementLevel === 'advisory' ? [name] : [],
@@ -168,7 +172,7 @@ export function overridableTasks({ state }: RunContext): string[] {
  * @returns whether there was a result to override
  */
 export function overrideTask(
-  run: RunContext,
+  run: TfRunContext,
   { task, user, at }: { task: string; user: string; at: string },
 ): boolean {
   if (!overridableTasks(run).includes(task)) return false;

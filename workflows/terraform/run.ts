@@ -25,7 +25,7 @@ import { endAfterPlan, fetchInputs, runPlanWithRetries } from './planning.js';
 import { listenForRequests } from './requests.js';
 import { cancelRun, reportCancelNeedsInterrupt } from './run-cancel.js';
 import { failedEnd } from './run-context.js';
-import type { RunContext, RunState } from './run-context.js';
+import type { TfRunContext, TfRunState } from './run-context.js';
 import { openRunStatus } from './run-status.js';
 import { callStageTasks, previewTaskResults } from './run-tasks.js';
 import { leaveQueue, takeTurn } from './turn.js';
@@ -55,7 +55,7 @@ export async function tfRun(input: TfRunInput): Promise<TfRunResult> {
 /** Patch: status also shows the final deliveries. Runs from earlier builds end before those are known. */
 const PATCH_FINAL_DELIVERIES = 'shows-last-deliveries';
 
-type Step = (run: RunContext) => Promise<RunEnd | undefined> | RunEnd | undefined;
+type Step = (run: TfRunContext) => Promise<RunEnd | undefined> | RunEnd | undefined;
 
 /** The steps before the apply. Each either ends the run or lets it continue. */
 const STEPS: readonly Step[] = [
@@ -74,7 +74,7 @@ function failureReason({ cause }: ActivityFailure): string {
   return cause instanceof ApplicationFailure ? (cause.type ?? 'ActivityFailed') : 'ActivityFailed';
 }
 
-async function executeRun(run: RunContext): Promise<RunEnd> {
+async function executeRun(run: TfRunContext): Promise<RunEnd> {
   try {
     for (const step of STEPS) {
       const end = await step(run);
@@ -89,10 +89,10 @@ async function executeRun(run: RunContext): Promise<RunEnd> {
 }
 
 /** Sets up a run's context, status and handlers. Must be called before the first await. */
-function openRun(input: TfRunInput, root: CancellationScope): { run: RunContext; notices: RunNotifier } {
+function openRun(input: TfRunInput, root: CancellationScope): { run: TfRunContext; notices: RunNotifier } {
   const { object, type, isReconcile, createdAt } = input;
   const { workflowId } = workflowInfo();
-  const state: RunState = {
+  const state: TfRunState = {
     isGranted: false,
     hasRequestedTurn: false,
     isReleased: false,
@@ -109,7 +109,7 @@ function openRun(input: TfRunInput, root: CancellationScope): { run: RunContext;
   const status = openRunStatus(input);
   const notifier = createRunNotifier(input, { status, pin: () => state.pin });
   const times = { ...TF_TIMES, ...input.times };
-  const run: RunContext = {
+  const run: TfRunContext = {
     input,
     times,
     self: { run: object.uid, name: object.name, workflowId, type, isReconcile, createdAt },
@@ -136,7 +136,7 @@ function openRun(input: TfRunInput, root: CancellationScope): { run: RunContext;
  * Registers the signal handlers. Anyone with access to Temporal can send signals, so they only wake the run and update
  * its displayed progress. They never drive a decision.
  */
-function listenForSignals(run: RunContext): void {
+function listenForSignals(run: TfRunContext): void {
   const { state, status } = run;
   setHandler(defineSignal(SIGNALS.look), () => {
     state.refreshCount += 1;
@@ -160,7 +160,7 @@ function listenForSignals(run: RunContext): void {
 }
 
 function handleOperationReport(
-  { state, status, problems }: RunContext,
+  { state, status, problems }: TfRunContext,
   { news, waiting }: OperationReport,
 ): void {
   if (news !== undefined) state.operation?.onUpdate(news);

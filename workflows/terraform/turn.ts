@@ -4,7 +4,7 @@ import { rootCauseMessage } from '../core/failure.js';
 import { serverActivities } from './activities.js';
 import type { TfRunBridgeActivities } from './contract-bridge.js';
 import { cancelledEnd, failedEnd, pinOf } from './run-context.js';
-import type { RunContext } from './run-context.js';
+import type { TfRunContext } from './run-context.js';
 import type { RunEnd } from './phases.js';
 
 /** The retry delay while the workspace has no workflow. It gets a new one soon. */
@@ -14,7 +14,7 @@ const WORKSPACE_RETRY_MS = 5000;
 const MAX_TURN_REQUESTS = 500;
 
 /** Continues as new, unless the turn has been granted in the meantime. A waiting run has no state to lose. */
-function continueAsNewWhileQueued({ input, status, state, isCancelled }: RunContext): Promise<void> {
+function continueAsNewWhileQueued({ input, status, state, isCancelled }: TfRunContext): Promise<void> {
   return status.withMirrorPaused(async () => {
     await condition(allHandlersFinished);
     if (!state.isGranted && !isCancelled()) await continueAsNew(input);
@@ -22,7 +22,7 @@ function continueAsNewWhileQueued({ input, status, state, isCancelled }: RunCont
 }
 
 /** Requests a turn from the workspace until it is granted, and then pins the run (T3.5, T5.1). */
-export async function takeTurn(run: RunContext): Promise<RunEnd | undefined> {
+export async function takeTurn(run: TfRunContext): Promise<RunEnd | undefined> {
   const { input, times, status, state } = run;
   const bridge = bridgeActivities<TfRunBridgeActivities>(input, 'workspace');
   const { maxAsks = MAX_TURN_REQUESTS } = input;
@@ -65,7 +65,7 @@ const USER_WAIT_MS = 15_000;
  * Acquires the slot. If a user's engine holds it, waits up to lockTimeout (T3.3). Any other holder either releases it
  * by itself or is named in the status. The activity is always awaited, because it may have acquired the slot.
  */
-async function takeSlot(run: RunContext): Promise<RunEnd | undefined> {
+async function takeSlot(run: TfRunContext): Promise<RunEnd | undefined> {
   const { input, times, status, state } = run;
   const { lockTimeoutMs } = pinOf(run);
   let waitMs = FIRST_WAIT_MS;
@@ -113,7 +113,7 @@ export async function releaseWorkspaceSlot(slot: {
 }
 
 /** Notifies the workspace that the run has released its turn or stopped waiting. */
-export async function leaveQueue({ input, self, state }: RunContext): Promise<void> {
+export async function leaveQueue({ input, self, state }: TfRunContext): Promise<void> {
   if (!state.hasRequestedTurn) return;
   const { tfTellWorkspace } = bridgeActivities<TfRunBridgeActivities>(input, 'workspace');
   // If the workspace has no workflow now, its next one rebuilds the queue from the existing runs.

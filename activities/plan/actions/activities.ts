@@ -40,7 +40,7 @@ export function createActionActivities(deps: ActivityDeps): WorkerActivities {
     policies: createPolicyCache(deps.kube),
     heartbeats: createHeartbeats(),
     notes: deps.notes,
-    vouching: createTaskVerifier(deps),
+    verifier: createTaskVerifier(deps),
     priors: createPriorStore(deps),
   };
   const handlerOf = ({ type }: ActionTask): Handler => {
@@ -67,7 +67,7 @@ export function createActionActivities(deps: ActivityDeps): WorkerActivities {
     cleanUp: (task) => cleanUpAction(task, handlerOf(task), attemptDeps),
     settle: async (task) => toLeanOutcome(task, await settleAction(task, handlerOf(task), attemptDeps)),
     evaluate: (task) => evaluateStage(task, attemptDeps),
-    vouch: (task) => verifyApprovalAnswer(task, attemptDeps.vouching),
+    vouch: (task) => verifyApprovalAnswer(task, attemptDeps.verifier),
   };
 }
 

@@ -17,14 +17,14 @@ it('has a handler for each action type that implements what its descriptor decla
     expect({
       type,
       writes: handler.writes !== undefined,
-      look: handler.look !== undefined,
+      inspect: handler.inspect !== undefined,
       capture: handler.capture !== undefined,
       leftovers: handler.leftovers !== undefined,
       targets: handler.targets !== undefined,
     }).toEqual({
       type,
       writes: preflight === 'writes',
-      look: preflight === 'look',
+      inspect: preflight === 'inspect',
       capture: captures ?? operations !== undefined,
       leftovers: creates === true,
       targets: perCluster === true,
@@ -38,7 +38,7 @@ it('does not compile if an action type has no handler or an incomplete one', () 
   // @ts-expect-error the handler does not report its writes for preflight
   const withoutWrites: Handlers<With<{ preflight: 'writes' }>> = { ...HANDLERS, Untold: () => plain };
   // @ts-expect-error the handler has no preflight read
-  const withoutRead: Handlers<With<{ preflight: 'look' }>> = { ...HANDLERS, Untold: () => plain };
+  const withoutRead: Handlers<With<{ preflight: 'inspect' }>> = { ...HANDLERS, Untold: () => plain };
   const done: Handlers<With<{ preflight: 'nothing' }>> = { ...HANDLERS, Untold: () => plain };
   const step: Handlers<With<{ preflight: 'nothing'; traits: { isStep: true } }>> = HANDLERS;
   expect([none, withoutWrites, withoutRead, done, step]).toHaveLength(5);

@@ -26,7 +26,7 @@ export interface HandlerDeps {
 /** Requires a handler to implement the capabilities that its action type's descriptor declares. */
 type HandlerOf<Descriptor> = Handler &
   (Descriptor extends { preflight: 'writes' } ? Requires<'writes'> : unknown) &
-  (Descriptor extends { preflight: 'look' } ? Requires<'look'> : unknown) &
+  (Descriptor extends { preflight: 'inspect' } ? Requires<'inspect'> : unknown) &
   (Descriptor extends { operations: readonly string[] } | { captures: true }
     ? Requires<'capture'>
     : unknown) &

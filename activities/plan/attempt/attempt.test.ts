@@ -48,7 +48,7 @@ const deps: AttemptDeps = {
   },
   // Seal verification is tested separately.
   priors: NO_PRIOR_STORE,
-  vouching: createTaskVerifier({
+  verifier: createTaskVerifier({
     sealer: createRandomKeySealer(),
     acceptUnsealedUntil: new Date('2999-01-01'),
   }),

@@ -122,7 +122,7 @@ export async function findActionTargets(
     interruptedMessage: 'interrupted before the clusters were known',
   });
   if (outcome.kind !== 'clusters') return outcome;
-  return { ...outcome, clusters: outcome.clusters.map((target) => deps.vouching.cluster(task, target)) };
+  return { ...outcome, clusters: outcome.clusters.map((target) => deps.verifier.cluster(task, target)) };
 }
 
 /** Runs a step that precedes the effect and has no effect of its own. Evaluates `when` first. */
@@ -215,7 +215,7 @@ async function attempt(
       result = handleAttemptError(error, task, monitor, deps);
       if (method === 'settle') result = withUnknownEffect(result);
     }
-    return deps.vouching.outcome(task, conclude(result, monitor));
+    return deps.verifier.outcome(task, conclude(result, monitor));
   } finally {
     monitor.stop();
   }

@@ -15,10 +15,10 @@ import { SealRejected, SealNotYetVerified, retryVerificationLater } from './task
  */
 export async function decideStep(
   given: ActionTask,
-  deps: Pick<AttemptDeps, 'snapshots' | 'vouching'>,
+  deps: Pick<AttemptDeps, 'snapshots' | 'verifier'>,
 ): Promise<StepDecision> {
   try {
-    const { task, action, scope } = await readAction(await deps.vouching.task(given), deps);
+    const { task, action, scope } = await readAction(await deps.verifier.task(given), deps);
     const unmet = action.when === undefined ? undefined : checkActionWhen(action.when, task, scope);
     if (unmet !== undefined) return { kind: unmet.kind, reason: unmet.reason, message: unmet.message };
     return action.type === 'Approval' ? decideApproval(action, scope) : decideWait(action, scope);

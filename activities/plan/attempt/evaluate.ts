@@ -15,11 +15,11 @@ import type { EvaluateOutcome, EvaluateTask } from '../../../workflows/plan/cont
  */
 export async function evaluateStage(
   task: EvaluateTask,
-  { vouching, snapshots }: Pick<AttemptDeps, 'vouching' | 'snapshots'>,
+  { verifier, snapshots }: Pick<AttemptDeps, 'verifier' | 'snapshots'>,
 ): Promise<EvaluateOutcome> {
   const { run, stage } = task;
   try {
-    await vouching.run(run, stage ?? 0);
+    await verifier.run(run, stage ?? 0);
     const { params, phases } = await loadWhenInputs(task, snapshots);
     return evaluateWhen(task.expression, {
       params,

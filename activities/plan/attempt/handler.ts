@@ -7,7 +7,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import type { ActionTask, CaptureOutcome, TargetsOutcome } from '../../../workflows/plan/contract-tasks.js';
 import type { PermanentFailure, RetryableFailure } from '../../core/attempt-failure.js';
-import type { Finding } from '../../core/finding.js';
+import type { PreflightFinding } from '../../core/finding.js';
 import type { ObjectTask } from '../objects/object-task.js';
 import type { PriorStore } from '../objects/prior.js';
 
@@ -145,7 +145,7 @@ export interface Handler {
    * Runs a preflight check without side effects. Absent for types that use {@link Handler.writes} instead, or that
    * change nothing.
    */
-  look?(attempt: Attempt, options: HandlerPreflightOptions): Promise<Finding>;
+  inspect?(attempt: Attempt, options: HandlerPreflightOptions): Promise<PreflightFinding>;
   /** Lists the objects that would block a hook from being created. Absent for types that create nothing. */
   leftovers?(attempt: Attempt): Promise<Leftover[] | Extract<AttemptResult, { kind: 'failed' }>>;
 }
@@ -153,4 +153,4 @@ export interface Handler {
 /** A handler whose writes are dry-run during preflight. */
 export type WritingHandler = Handler & Required<Pick<Handler, 'writes'>>;
 /** A handler with its own preflight check. */
-export type PreflightHandler = Handler & Required<Pick<Handler, 'look'>>;
+export type PreflightHandler = Handler & Required<Pick<Handler, 'inspect'>>;

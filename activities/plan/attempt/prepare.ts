@@ -45,7 +45,7 @@ export interface AttemptDeps {
   policies: PolicyCache;
   heartbeats: Heartbeats;
   notes: NoteSender;
-  vouching: TaskVerifier;
+  verifier: TaskVerifier;
   priors: PriorStore;
 }
 
@@ -79,7 +79,7 @@ export async function prepareAttempt(
   inherited: InheritedAttemptState,
   deps: AttemptDeps,
 ): Promise<{ attempt: Attempt } | Final> {
-  const { task, action, scope, custom, manager } = await readAction(await deps.vouching.task(given), deps);
+  const { task, action, scope, custom, manager } = await readAction(await deps.verifier.task(given), deps);
   const { run } = task;
   const conditional = method !== 'settle' && (task.direction === 'forward' || custom);
   if (conditional && action.when !== undefined) {
@@ -180,14 +180,14 @@ const policyRefused = (message: string): Final => ({
  */
 export async function readAction(
   given: ActionTask,
-  { snapshots, vouching }: Pick<AttemptDeps, 'snapshots' | 'vouching'>,
+  { snapshots, verifier }: Pick<AttemptDeps, 'snapshots' | 'verifier'>,
 ): Promise<ActionInScope & { task: ActionTask; manager: string }> {
   const task =
     given.packedPhases === undefined
       ? given
       : withNamedPhases(given, await snapshots.read(given.run.snapshot));
   const body = task.body ?? (await readBody(task, snapshots));
-  vouching.action(task, body);
+  verifier.action(task, body);
   return {
     task,
     ...resolveActionScope(task, body),

@@ -10,11 +10,11 @@ import type { TaskVerifier } from './task-verifier.js';
  */
 export async function verifyApprovalAnswer(
   { run, stage, answer }: VerifyAnswerTask,
-  vouching: TaskVerifier,
+  verifier: TaskVerifier,
 ): Promise<VerifyAnswerOutcome> {
   try {
-    await vouching.run(run, stage);
-    await vouching.answer(run, answer);
+    await verifier.run(run, stage);
+    await verifier.answer(run, answer);
     return { kind: 'vouched' };
   } catch (error) {
     if (error instanceof SealRejected) return { kind: 'refused', message: error.message };

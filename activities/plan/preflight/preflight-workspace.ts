@@ -3,11 +3,17 @@ import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { KubeError } from '../../../kube/error.js';
 import { untriedFinding } from '../../core/finding.js';
-import type { Finding } from '../../core/finding.js';
+import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
 
 /** Preflight check for a Terraform action: whether its workspace exists and can accept a run. */
-export async function preflightWorkspace({ action, scope, task, kube, identity }: Attempt): Promise<Finding> {
+export async function preflightWorkspace({
+  action,
+  scope,
+  task,
+  kube,
+  identity,
+}: Attempt): Promise<PreflightFinding> {
   const name = renderString(action.terraform?.workspaceRef.name ?? '', scope);
   const { namespace } = task.run;
   const what = `workspace "${namespace}/${name}"`;

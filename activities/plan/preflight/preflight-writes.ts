@@ -14,7 +14,7 @@ import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import { findCrdSpec, isCrdObject } from '../actions/objects/documents.js';
 import { dryRunWrite } from '../actions/objects/dry-run.js';
 import { untriedFinding } from '../../core/finding.js';
-import type { Finding } from '../../core/finding.js';
+import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
 import { withMarks } from '../objects/marks.js';
 import { readPriorDocuments } from '../actions/objects/object-capture.js';
@@ -46,7 +46,7 @@ export const createPredictedEffects = (): PredictedEffects => ({
 export async function dryRunActionWrites(
   tasks: readonly ObjectTask[],
   attempt: Attempt,
-  findings: Finding[],
+  findings: PreflightFinding[],
   predicted: PredictedEffects,
 ): Promise<void> {
   const by = `action "${attempt.action.name}"`;
@@ -71,7 +71,7 @@ async function tryWrite(
   objects: KubeObject[],
   attempt: Attempt,
   predicted: PredictedEffects,
-): Promise<Finding[]> {
+): Promise<PreflightFinding[]> {
   const key = keyOf(task.object);
   const marked: ObjectTask = { ...task, object: withMarks(task.object, attempt) };
   const found = await dryRunWrite(task.operation === 'Delete' ? task : marked, {
@@ -115,7 +115,7 @@ async function tryWrite(
 function findPlannedConflicts(
   { operation, object, force }: ObjectTask,
   { applied }: PredictedEffects,
-): Finding[] {
+): PreflightFinding[] {
   if (operation !== 'Apply') return [];
   const key = keyOf(object);
   const latest = new Map<string, string>();
@@ -123,7 +123,7 @@ function findPlannedConflicts(
     if (!isSameKey(other, key)) continue;
     for (const field of findDifferingFields(body, patchBody(object), '')) latest.set(field, by);
   }
-  return [...new Set(latest.values())].map((by): Finding => {
+  return [...new Set(latest.values())].map((by): PreflightFinding => {
     const fields = formatTruncatedList(
       [...latest].flatMap(([field, owner]) => (owner === by ? [field] : [])),
       MAX_FIELDS,
@@ -167,7 +167,10 @@ function findDifferingFields(one: unknown, other: unknown, path: string): string
 }
 
 /** Reports a problem if the prior state would be too large to record. */
-async function findTooLarge(tasks: readonly ObjectTask[], attempt: Attempt): Promise<Finding | undefined> {
+async function findTooLarge(
+  tasks: readonly ObjectTask[],
+  attempt: Attempt,
+): Promise<PreflightFinding | undefined> {
   if (tasks.every(({ operation }) => operation === 'Create')) return undefined;
   try {
     const { reason, message } = checkPriorStateSize(await readPriorDocuments(tasks, attempt)) ?? {};
@@ -203,7 +206,7 @@ export async function warnIfNoFieldValidation(
   tasks: readonly ObjectTask[],
   { kube, signal }: { kube: KubeClient; signal: AbortSignal },
   checkedServers: Set<string>,
-): Promise<Finding | undefined> {
+): Promise<PreflightFinding | undefined> {
   const isStrict = tasks.some(
     ({ operation, fieldValidation }) => operation !== 'Delete' && fieldValidation !== 'Warn',
   );

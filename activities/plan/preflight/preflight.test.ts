@@ -16,11 +16,16 @@ import { NO_PRIOR_STORE } from '../objects/prior-store.js';
 const NAMESPACE = 'shop';
 /** These tests make no Kubernetes API calls. */
 const kube = {} as KubeClient;
-const egress = createEgressPolicy({
+const policy = createEgressPolicy({
   never: listOwnEndpoints({ temporal: 'temporal.example:7233', workerPorts: [8081], never: [] }),
   apiServers: ['https://10.0.0.1:6443'],
   deny: ['denied.example'],
 });
+const forbidConnection = () => {
+  throw new Error('the egress rules let a blocked request through');
+};
+/** Applies the real rules, but cannot open a connection, even if a rule fails. */
+const egress = { ...policy, connector: () => forbidConnection, connect: forbidConnection };
 
 const http = (url: string): Action => ({ name: 'a', type: 'HTTP', http: { url } });
 const notify = (block: Partial<NotifyAction>): Action => ({

@@ -23,7 +23,7 @@ import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
 import { withBoundedSignal } from '../../core/bounded-signal.js';
 import { HANDLERS } from '../actions/index.js';
 import { problemFinding, untriedFinding } from '../../core/finding.js';
-import type { Finding } from '../../core/finding.js';
+import type { PreflightFinding } from '../../core/finding.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import type { Attempt, Handler } from '../attempt/handler.js';
 import { fromKubeError } from '../../core/kube-errors.js';
@@ -33,7 +33,7 @@ import type { PredictedEffects } from './preflight-writes.js';
 import { createTargetConnector } from '../attempt/target.js';
 import { NO_PRIOR_STORE } from '../objects/prior-store.js';
 
-export type { Finding } from '../../core/finding.js';
+export type { PreflightFinding } from '../../core/finding.js';
 export { listOwnEndpoints } from '../../core/own-endpoints.js';
 export { parseEndpoint } from '../../core/endpoints.js';
 export { createPolicyCache } from '../attempt/policies.js';
@@ -64,7 +64,7 @@ export interface ActionPreflight {
   workflow: string;
   action: string;
   type: ActionType;
-  findings: Finding[];
+  findings: PreflightFinding[];
   /** The writes that the action would perform, without marks. */
   writes: { operation: string; object: KubeObject }[];
 }
@@ -118,8 +118,8 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
 }
 
 /** Warns about parameter values that contain a placeholder. It is not expanded, which is rarely what was intended. */
-function warnOfLiterals({ params }: ActionBody): Finding[] {
-  return Object.entries(params).flatMap(([name, value]): Finding[] => {
+function warnOfLiterals({ params }: ActionBody): PreflightFinding[] {
+  return Object.entries(params).flatMap(([name, value]): PreflightFinding[] => {
     const found = placeholderIn(value);
     return found === undefined
       ? []
@@ -237,8 +237,8 @@ async function tryHandler(
     return;
   }
   const handler: Handler = HANDLERS[type]({ egress });
-  if (mode === 'look' && handler.look !== undefined) {
-    findings.push(await handler.look(attempt, { listsUnknown }));
+  if (mode === 'inspect' && handler.inspect !== undefined) {
+    findings.push(await handler.inspect(attempt, { listsUnknown }));
     return;
   }
   if (handler.writes === undefined) throw new Error(`action type ${type} has no preflight implementation`);
@@ -272,7 +272,7 @@ function isSkipped({ action, scope, task }: Attempt): boolean {
   return 'value' in result && !result.value;
 }
 
-function errorToFinding(error: unknown, attempt: Attempt): Finding {
+function errorToFinding(error: unknown, attempt: Attempt): PreflightFinding {
   if (error instanceof RenderError) {
     switch (error.reason) {
       case 'UndefinedParameter':

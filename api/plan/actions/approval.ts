@@ -73,7 +73,7 @@ export const approval = {
   title: 'Required approvals (type Approval).',
   preflight: 'nothing',
   traits: { isStep: true },
-  asksPerson: true,
+  asksUser: true,
   deletion: 'first',
   outputs: {
     approval: stateSchema.optional().describe('Approval: the request and the answers so far.'),

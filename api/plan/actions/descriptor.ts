@@ -68,10 +68,10 @@ export interface ActionDescriptor<Block = unknown> {
   /**
    * What a preflight does for this type:
    * - `writes`: sends the handler's writes as a server-side dry run, as the ServiceAccount that the run will use.
-   * - `look`: calls the handler's read-only check.
+   * - `inspect`: calls the handler's read-only check.
    * - `nothing`: the action changes nothing in a cluster, and there is nothing to check before it runs.
    */
-  readonly preflight: 'writes' | 'look' | 'nothing';
+  readonly preflight: 'writes' | 'inspect' | 'nothing';
   /** Default: a handler runs the action and undoes it. */
   readonly traits?: ActionTraits;
 
@@ -93,7 +93,7 @@ export interface ActionDescriptor<Block = unknown> {
   /** The type supports `clusterExecutionMode: PerCluster` together with `waitReady`. */
   readonly perCluster?: true;
   /** The action needs an answer from a user. A revert never waits for one. */
-  readonly asksPerson?: true;
+  readonly asksUser?: true;
   /** The default `timeout`, in milliseconds. Default: 5 minutes. */
   readonly timeoutMs?: number;
   /** The type retries failures itself, so `retryPolicy` applies to them only if it differs from the default. */

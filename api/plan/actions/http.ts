@@ -71,7 +71,7 @@ export const http = {
   field: 'http',
   schema: httpActionSchema,
   title: 'The request (type HTTP).',
-  preflight: 'look',
+  preflight: 'inspect',
   traits: { noInverse: 'an HTTP action' },
   outputs: { httpResponse: httpResponseSchema.optional() },
   bulk: ['httpResponse', 'body'],

@@ -91,7 +91,7 @@ export const notify = {
   field: 'notify',
   schema: notifyActionSchema,
   title: 'The message (type Notify).',
-  preflight: 'look',
+  preflight: 'inspect',
   timeoutMs: 15_000,
   check: checkNotify,
   changesNothing: () => true,

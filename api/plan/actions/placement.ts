@@ -37,7 +37,7 @@ const shared = {
   field: 'placement',
   schema: placementActionSchema,
   title: 'The application to move (types Failover and Relocate).',
-  preflight: 'look',
+  preflight: 'inspect',
   traits: { isWait: true, asksFirst: true },
   captures: true,
   names: { name: 'subdomain', namespace: 'label', cluster: 'label' },

@@ -1,6 +1,6 @@
 /**
  * The input of an action that workflow code runs itself, without a waiting activity
- * (docs/dev/contracts/plans.md#other-types). `ms` is set if nothing needs to be evaluated before the timer starts.
+ * (docs/dev/contracts/plans/3-actions.md#other-action-types-and-options). `ms` is set if nothing needs to be evaluated before the timer starts.
  */
 export type StepInput =
   | { kind: 'timer'; ms?: number }

@@ -56,7 +56,7 @@ export const terraform = {
   field: 'terraform',
   schema: terraformActionSchema,
   title: 'The workspace run (type Terraform).',
-  preflight: 'look',
+  preflight: 'inspect',
   traits: { isStep: true },
   outputs: {
     run: objectReferenceSchema

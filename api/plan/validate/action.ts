@@ -55,7 +55,7 @@ function checkHookType({ hookType, type }: Action, path: string): Problem[] {
     ];
   }
   const descriptor = findDescriptor(type);
-  if (hook.mode !== 'Rollback' || descriptor?.asksPerson !== true) return [];
+  if (hook.mode !== 'Rollback' || descriptor?.asksUser !== true) return [];
   const message = `is ${hookType}, but a revert cannot wait for a user, because it must not stop halfway; remove the ${descriptor.field}`;
   return [error(path, 'UnsupportedField', message)];
 }
@@ -255,7 +255,7 @@ function checkRollback(action: Action, path: string): Problem[] {
   const rollback = rollbackOf({ ...action, rollback: read.value });
   if (rollback === undefined) return [];
   const problems = checkStep(rollback, where);
-  if (findDescriptor(rollback.type)?.asksPerson === true) {
+  if (findDescriptor(rollback.type)?.asksUser === true) {
     const message = `is ${rollback.type}; a rollback cannot wait for a user, because a revert must not stop halfway`;
     problems.push(error(`${where}.type`, 'UnsupportedField', message));
   }

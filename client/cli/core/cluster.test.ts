@@ -39,7 +39,7 @@ describe('cluster selection', () => {
     const cluster = await openCluster({ dataDir: folder }, standalone);
     expect(cluster.context).toBe('drover');
     expect(cluster.namespace).toBe('default');
-    expect(cluster.embedded?.endpoints.temporal).toBe('127.0.0.1:7233');
+    expect(cluster.local?.endpoints.temporal).toBe('127.0.0.1:7233');
   });
 
   it.for([
@@ -56,7 +56,7 @@ describe('cluster selection', () => {
       onTestFinished(() => void vi.unstubAllEnvs());
       const cluster = await openCluster({ dataDir: folder, useCurrentCluster: true }, standalone);
       expect(cluster.context).toBe('production');
-      expect(cluster.embedded?.endpoints.temporal).toBe(temporal);
+      expect(cluster.local?.endpoints.temporal).toBe(temporal);
     },
   );
 
@@ -65,7 +65,7 @@ describe('cluster selection', () => {
     const cluster = await openCluster({ dataDir: folder, kubeconfig: userKubeconfig }, standalone);
     expect(cluster.context).toBe('production');
     expect(cluster.namespace).toBe('payments');
-    expect(cluster.embedded).toBeUndefined();
+    expect(cluster.local).toBeUndefined();
   });
 
   it('prefers an explicit namespace to that of the context', async () => {

@@ -19,16 +19,16 @@ export interface ClusterChoice {
 }
 
 /** The cluster that a command operates on. */
-export interface Cluster {
+export interface ClusterConnection {
   kube: KubeClient;
   context: string;
   namespace: string;
   /** The data directory in which `up` runs Drover for this cluster, if the flags select one. */
-  embedded: { paths: DataPaths; endpoints: Endpoints } | undefined;
+  local: { paths: DataPaths; endpoints: Endpoints } | undefined;
 }
 
 /** Whether `up` also runs the control plane, as opposed to running only Drover against the user's cluster. */
-export const runsControlPlane = (embedded: Cluster['embedded']): boolean =>
+export const runsControlPlane = (embedded: ClusterConnection['local']): boolean =>
   typeof embedded?.endpoints.pids.apiserver === 'number';
 
 export const DEFAULT_DATA_DIR = '.drover';
@@ -53,7 +53,10 @@ export type KubeconfigSource =
  *
  * @throws CliError with hints if no cluster is selected.
  */
-export async function openCluster(choice: ClusterChoice, environment: ClusterEnvironment): Promise<Cluster> {
+export async function openCluster(
+  choice: ClusterChoice,
+  environment: ClusterEnvironment,
+): Promise<ClusterConnection> {
   const source = await chooseKubeconfig(choice, environment);
   // Imported lazily because loading these modules takes longer than the rest of a short command.
   const [{ KubeConfig }, { createKubeClient }] = await Promise.all([
@@ -74,7 +77,7 @@ export async function openCluster(choice: ClusterChoice, environment: ClusterEnv
     kube,
     context: context.name,
     namespace: choice.namespace ?? context.namespace ?? 'default',
-    embedded:
+    local:
       source.kind === 'embedded'
         ? { paths: source.paths, endpoints: source.endpoints }
         : await findDataDirForServer(kube.server, choice),
@@ -84,7 +87,10 @@ export async function openCluster(choice: ClusterChoice, environment: ClusterEnv
 /**
  * After `up --use-current-cluster`, users keep passing that flag and expect the Temporal server and keys of that `up`.
  */
-async function findDataDirForServer(server: string, choice: ClusterChoice): Promise<Cluster['embedded']> {
+async function findDataDirForServer(
+  server: string,
+  choice: ClusterChoice,
+): Promise<ClusterConnection['local']> {
   if (choice.useCurrentCluster !== true) return undefined;
   const paths = dataPaths(choice.dataDir ?? DEFAULT_DATA_DIR);
   const endpoints = await readEndpoints(paths.endpoints);

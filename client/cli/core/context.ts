@@ -1,5 +1,5 @@
 import {
-  type Cluster,
+  type ClusterConnection,
   type ClusterChoice,
   type ClusterEnvironment,
   DEFAULT_DATA_DIR,
@@ -24,7 +24,7 @@ export interface CommandContext {
   /** The data directory from `--data-dir`, or the default. */
   dataDir: string;
   readonly now: () => number;
-  readonly openCluster: () => Promise<Cluster>;
+  readonly openCluster: () => Promise<ClusterConnection>;
   /** Formats a suggested command line, adding the CLI's name and the flags that select the same cluster. */
   readonly formatCommand: (command: string) => string;
 }

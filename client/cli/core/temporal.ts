@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import { errorMessage } from '../../../api/core/errors.js';
 import { CliError } from './cli-error.js';
-import type { Cluster } from './cluster.js';
+import type { ClusterConnection } from './cluster.js';
 import type { CommandContext } from './context.js';
 import { clientDataConverter } from './encryption.js';
 import type { Runs } from '../../runs/runs.js';
@@ -33,7 +33,7 @@ const DEFAULT_NAMESPACE = 'default';
  */
 export function resolveTemporalTarget(
   context: Pick<CommandContext, 'options' | 'environment'>,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   recorded: string | undefined,
 ): TemporalTarget | undefined {
   const { env } = context.environment;
@@ -44,8 +44,8 @@ export function resolveTemporalTarget(
       fromEnvironment: true,
     };
   }
-  if (cluster.embedded !== undefined) {
-    const { temporal, temporalNamespace } = cluster.embedded.endpoints;
+  if (cluster.local !== undefined) {
+    const { temporal, temporalNamespace } = cluster.local.endpoints;
     return { address: temporal, namespace: recorded ?? temporalNamespace, fromEnvironment: false };
   }
   const address = env['TEMPORAL_ADDRESS'];
@@ -66,7 +66,7 @@ export function resolveTemporalTarget(
  */
 export async function openClusterTemporal(
   context: Pick<CommandContext, 'options' | 'environment' | 'terminal'>,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   of: { recordedNamespace: string | undefined; whose: string },
 ): Promise<TemporalAccess> {
   const target = resolveTemporalTarget(context, cluster, of.recordedNamespace);

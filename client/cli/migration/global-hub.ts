@@ -12,12 +12,12 @@ import {
 } from '../../../components/migration/shared/token-keys.js';
 import { systemNamespace } from '../../../local/system-namespace.js';
 import { CliError } from '../core/cli-error.js';
-import type { Cluster } from '../core/cluster.js';
+import type { ClusterConnection } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
 import { shippedArgument } from '../core/shipped-argument.js';
 
 /** A connection to the global hub, scoped to the migration namespace. */
-export interface GlobalHubConnection extends Cluster {
+export interface GlobalHubConnection extends ClusterConnection {
   /** @throws CliError if no migration has this name */
   read(name: string): Promise<Migration>;
   /** Warns if the result ConfigMap is damaged, or throws a CliError if `mustBeComplete` is set. */

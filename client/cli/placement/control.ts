@@ -4,13 +4,13 @@ import { DRPC } from '../../../api/placement/names.js';
 import type { DRPlacementControl } from '../../../api/placement/types.js';
 import { KubeError } from '../../../kube/error.js';
 import { CliError } from '../core/cli-error.js';
-import type { Cluster } from '../core/cluster.js';
+import type { ClusterConnection } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
 import { oneLine } from '../core/render/text.js';
 
 /** A DRPlacementControl and the hub that it is on. */
 export interface LoadedDrpc {
-  hub: Cluster;
+  hub: ClusterConnection;
   key: typeof DRPC & { namespace: string; name: string };
   control: DRPlacementControl;
 }

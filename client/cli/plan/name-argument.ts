@@ -1,13 +1,16 @@
 import { usageError } from '../core/cli-error.js';
 import { parsePlanKind, getSingularKindName } from './resources.js';
-import type { Kind } from './resources.js';
+import type { PlanKind } from './resources.js';
 
 /**
  * Parses a `NAME` or `KIND/NAME` argument.
  *
  * @throws CliError if the kind is not one of the expected kinds
  */
-export function parseNameArgument(text: string, kinds: readonly Kind[]): { kind?: Kind; name: string } {
+export function parseNameArgument(
+  text: string,
+  kinds: readonly PlanKind[],
+): { kind?: PlanKind; name: string } {
   const slash = text.indexOf('/');
   if (slash === -1) return { name: text };
   const kind = parsePlanKind(text.slice(0, slash));

@@ -8,7 +8,7 @@ import { KubeError } from '../../../kube/error.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { CliError } from '../core/cli-error.js';
-import { runsControlPlane, type Cluster } from '../core/cluster.js';
+import { runsControlPlane, type ClusterConnection } from '../core/cluster.js';
 import { EXIT } from '../core/exit-codes.js';
 import { keyFor } from './resources.js';
 
@@ -37,7 +37,10 @@ export interface PreflightReport {
  *
  * @throws CliError if that ServiceAccount is unspecified, does not exist or cannot be impersonated
  */
-export async function preflightPlan(cluster: Cluster, request: PreflightRequest): Promise<PreflightReport> {
+export async function preflightPlan(
+  cluster: ClusterConnection,
+  request: PreflightRequest,
+): Promise<PreflightReport> {
   const { plan } = request;
   const namespace = plan.metadata.namespace ?? cluster.namespace;
   const { kube, identity } = await impersonatePlanAccount(cluster, namespace, request);
@@ -110,7 +113,7 @@ export async function preflightPlan(cluster: Cluster, request: PreflightRequest)
 
 /** Reconstructs the workers' egress policy. Their host lists are known only if `up` started them. */
 async function resolveEgressPolicy(
-  { kube, embedded }: Cluster,
+  { kube, local }: ClusterConnection,
   temporal: string | undefined,
 ): Promise<{ egress: EgressPolicy; listsUnknown: boolean }> {
   const [{ listOwnEndpoints, parseEndpoint }, { createEgressPolicy }, { readBlockedEndpoints }] =
@@ -119,11 +122,11 @@ async function resolveEgressPolicy(
       import('../../../activities/core/egress.js'),
       import('../../../local/index.js'),
     ]);
-  const own = embedded && (await readBlockedEndpoints(embedded.paths.root));
+  const own = local && (await readBlockedEndpoints(local.paths.root));
   const frontend = own?.temporal ?? temporal;
   return {
     egress: createEgressPolicy({
-      allowLoopback: own?.isEmbeddedCluster === true,
+      allowLoopback: own?.isLocalCluster === true,
       apiServers: [kube.server],
       never:
         frontend === undefined
@@ -136,19 +139,19 @@ async function resolveEgressPolicy(
             }),
     }),
     // With the user's own cluster, the worker takes its lists from the environment in which `up` ran.
-    listsUnknown: own?.isEmbeddedCluster !== true,
+    listsUnknown: own?.isLocalCluster !== true,
   };
 }
 
 async function impersonatePlanAccount(
-  cluster: Cluster,
+  cluster: ClusterConnection,
   namespace: string,
   { plan, serviceAccount }: PreflightRequest,
 ): Promise<{ kube: KubeClient; identity: string }> {
   const name = plan.spec.serviceAccountName ?? serviceAccount;
   if (name === undefined) {
     // In the local environment such plans run as the controller, which has the administrator's permissions.
-    if (runsControlPlane(cluster.embedded)) return { kube: cluster.kube, identity: 'the controller' };
+    if (runsControlPlane(cluster.local)) return { kube: cluster.kube, identity: 'the controller' };
     throw new CliError(`plan "${plan.metadata.name}" does not specify a ServiceAccount`, {
       hints: ["pass the installation's --default-service-account with --service-account NAME"],
     });

@@ -10,35 +10,36 @@ import { collectListPages } from '../core/list-all.js';
 import { findSimilarNames } from '../../../api/core/similar-names.js';
 
 /** Maps a kind name to its object type. */
-export interface ObjectOf {
+export interface PlanObjects {
   DRPlan: DRPlan;
   DRPlanExecution: DRPlanExecution;
   DRWorkflow: DRWorkflow;
   DRPolicy: DRPolicy;
 }
 
-export type Kind = DrKind;
+export type PlanKind = DrKind;
 
-export const KINDS: readonly Kind[] = Object.values(DR_KIND_NAMES).map(({ kind }) => kind);
+export const PLAN_KINDS: readonly PlanKind[] = Object.values(DR_KIND_NAMES).map(({ kind }) => kind);
 
 /** Reports whether the CLI has dedicated commands for a kind. */
-export const isPlanKind = (kind: string): kind is Kind => (KINDS as readonly string[]).includes(kind);
+export const isPlanKind = (kind: string): kind is PlanKind =>
+  (PLAN_KINDS as readonly string[]).includes(kind);
 
 /** The singular name of a kind on the command line. */
-export const getSingularKindName = (kind: Kind): string => DR_KIND_NAMES[kind].word;
-export const getPluralKindName = (kind: Kind): string => DR_KIND_NAMES[kind].words;
+export const getSingularKindName = (kind: PlanKind): string => DR_KIND_NAMES[kind].word;
+export const getPluralKindName = (kind: PlanKind): string => DR_KIND_NAMES[kind].words;
 
 /** Resolves a kind name or alias from the command line. */
-export function parsePlanKind(word: string): Kind | undefined {
+export function parsePlanKind(word: string): PlanKind | undefined {
   // An extra alias for the most frequently typed kind.
   if (word.toLowerCase() === 'exec') return 'DRPlanExecution';
   return Object.values(DR_KIND_NAMES).find((kind) => matchesKindName(kind, word))?.kind;
 }
 
-export const isNamespaced = (kind: Kind): boolean => DR_KIND_NAMES[kind].scope === 'Namespaced';
+export const isNamespaced = (kind: PlanKind): boolean => DR_KIND_NAMES[kind].scope === 'Namespaced';
 
 /** Builds an object key. The namespace is ignored for cluster-scoped kinds. */
-export const keyFor = (kind: Kind, namespace: string, name: string): ObjectKey => ({
+export const keyFor = (kind: PlanKind, namespace: string, name: string): ObjectKey => ({
   apiVersion: API_VERSION,
   kind,
   ...(isNamespaced(kind) && { namespace }),
@@ -46,37 +47,37 @@ export const keyFor = (kind: Kind, namespace: string, name: string): ObjectKey =
 });
 
 /** Lists a kind page by page and collects the results of `keep`. An undefined namespace means all namespaces. */
-export const collectObjects = <K extends Kind, Kept>(
+export const collectObjects = <K extends PlanKind, Kept>(
   kube: KubeClient,
   kind: K,
-  { namespace, keep }: { namespace: string | undefined; keep: (page: ObjectOf[K][]) => Kept[] },
+  { namespace, keep }: { namespace: string | undefined; keep: (page: PlanObjects[K][]) => Kept[] },
 ): Promise<Kept[]> =>
-  collectListPages<ObjectOf[K], Kept>(
+  collectListPages<PlanObjects[K], Kept>(
     kube,
     { apiVersion: API_VERSION, kind },
     { namespace: isNamespaced(kind) ? namespace : undefined, keep },
   );
 
 /** Lists the full objects of a kind. An undefined namespace means all namespaces. */
-export const listObjects = <K extends Kind>(
+export const listObjects = <K extends PlanKind>(
   kube: KubeClient,
   kind: K,
   namespace: string | undefined,
-): Promise<ObjectOf[K][]> => collectObjects(kube, kind, { namespace, keep: (page) => page });
+): Promise<PlanObjects[K][]> => collectObjects(kube, kind, { namespace, keep: (page) => page });
 
 /**
  * Gets an object by name.
  *
  * @throws CliError that suggests similar names if the object does not exist
  */
-export async function getObject<K extends Kind>(
+export async function getObject<K extends PlanKind>(
   kube: KubeClient,
   kind: K,
   namespace: string,
   name: string,
   formatCommand: (command: string) => string,
-): Promise<ObjectOf[K]> {
-  const object = await kube.get<ObjectOf[K]>(keyFor(kind, namespace, name));
+): Promise<PlanObjects[K]> {
+  const object = await kube.get<PlanObjects[K]>(keyFor(kind, namespace, name));
   if (object !== undefined) return object;
   throw await buildNotFoundError(kube, [kind], { namespace, name, formatCommand });
 }
@@ -84,7 +85,7 @@ export async function getObject<K extends Kind>(
 /** Builds the not-found error for a name, with suggestions. */
 export async function buildNotFoundError(
   kube: KubeClient,
-  kinds: readonly Kind[],
+  kinds: readonly PlanKind[],
   {
     namespace,
     name,

@@ -3,7 +3,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import { isAlreadyExists } from '../../../kube/error.js';
 import { submitExecution } from '../../shared/executions.js';
 import { CliError } from '../core/cli-error.js';
-import type { Cluster } from '../core/cluster.js';
+import type { ClusterConnection } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
 import { EXIT } from '../core/exit-codes.js';
 import { printValue, withoutManagedFields } from '../core/output.js';
@@ -33,7 +33,7 @@ export async function createExecution(
 /** Reports that an execution was created, and watches it if requested. */
 export async function reportCreatedExecution(
   context: CommandContext,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   execution: DRPlanExecution,
   options: { watch?: boolean; output?: OutputFormat },
 ): Promise<number> {

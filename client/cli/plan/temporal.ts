@@ -1,7 +1,7 @@
 /** Finds the Temporal workflow of a DRPlanExecution. */
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { CliError } from '../core/cli-error.js';
-import type { Cluster } from '../core/cluster.js';
+import type { ClusterConnection } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
 import { openClusterTemporal, type TemporalAccess } from '../core/temporal.js';
 
@@ -12,7 +12,7 @@ import { openClusterTemporal, type TemporalAccess } from '../core/temporal.js';
  */
 export const openTemporal = (
   context: Pick<CommandContext, 'options' | 'environment' | 'terminal'>,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   execution: DRPlanExecution,
 ): Promise<TemporalAccess> =>
   openClusterTemporal(context, cluster, {

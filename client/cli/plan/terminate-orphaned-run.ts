@@ -4,7 +4,7 @@ import { clusterId } from '../../../api/core/cluster-id.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { readClusterUid } from '../../../kube/cluster-id.js';
-import type { Cluster } from '../core/cluster.js';
+import type { ClusterConnection } from '../core/cluster.js';
 import { confirmAction } from '../core/confirm.js';
 import type { CommandContext } from '../core/context.js';
 import { EXIT } from '../core/exit-codes.js';
@@ -24,7 +24,7 @@ const POLL_INTERVAL_MS = 1_000;
  */
 export async function terminateOrphanedRun(
   context: CommandContext,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   name: string,
   options: { yes?: boolean; output?: OutputFormat },
 ): Promise<number> {
@@ -71,7 +71,7 @@ export async function terminateOrphanedRun(
 
 async function waitForPlanUnlock(
   context: CommandContext,
-  { kube, namespace }: Cluster,
+  { kube, namespace }: ClusterConnection,
   { plan, uid, output }: { plan: DRPlan; uid: string; output: OutputFormat | undefined },
 ): Promise<number> {
   const { terminal, formatCommand } = context;

@@ -17,7 +17,7 @@ interface Options {
   target: string;
   style: Style;
   now: number;
-  say: (command: string) => string;
+  formatCommand: (command: string) => string;
 }
 
 const PHASES: Record<string, string> = { successful: 'Succeeded', running: 'Running', failed: 'Failed' };
@@ -40,7 +40,7 @@ export const findFlowCondition = ({ conditions }: FlowDescription, type: string)
 
 /** Returns the output lines of `flow describe`. */
 export function describeFlow(flow: FlowDescription, options: Options): string[] {
-  const { target, style, say } = options;
+  const { target, style, formatCommand } = options;
   const { operationContext: context } = flow;
   const [ready, progressing] = [findFlowCondition(flow, 'Ready'), findFlowCondition(flow, 'Progressing')];
   const isStuck =
@@ -79,7 +79,9 @@ export function describeFlow(flow: FlowDescription, options: Options): string[] 
           ...(progressing?.reason === 'NoPrimary'
             ? ['  # reset only if the standby is definitely down; otherwise there may be two primaries']
             : []),
-          ...verbs.map((verb) => `  ${say(`flow ${verb.replace(/^\w+/, (word) => `${word} ${target}`)}`)}`),
+          ...verbs.map(
+            (verb) => `  ${formatCommand(`flow ${verb.replace(/^\w+/, (word) => `${word} ${target}`)}`)}`,
+          ),
         ]),
   ];
 }

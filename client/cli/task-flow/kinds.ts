@@ -4,7 +4,7 @@ import { KIT_LABEL } from '../../../api/task-flow/annotations.js';
 import type { KubeMeta, ObjectKey } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
 import { CliError, usageError } from '../core/cli-error.js';
-import type { Cluster } from '../core/cluster.js';
+import type { ClusterConnection } from '../core/cluster.js';
 
 export interface DiscoveredKind {
   apiVersion: string;
@@ -28,7 +28,7 @@ interface Crd {
 }
 
 /** Recognizes CRDs by the kit's label or, for ob-operator's CRDs, by their schema fields. */
-export async function discoverFlowKinds({ kube }: Cluster): Promise<DiscoveredKind[]> {
+export async function discoverFlowKinds({ kube }: ClusterConnection): Promise<DiscoveredKind[]> {
   const found: DiscoveredKind[] = [];
   for await (const { items } of listPages<Crd>(kube, {
     apiVersion: 'apiextensions.k8s.io/v1',
@@ -72,7 +72,7 @@ export function resolveFlowKind(kinds: readonly DiscoveredKind[], kindName: stri
 
 /** Reads the object that `KIND/NAME` refers to. */
 export async function findFlowObject(
-  cluster: Cluster,
+  cluster: ClusterConnection,
   target: string,
 ): Promise<{ kind: DiscoveredKind; rescue: DiscoveredKind | undefined; key: ObjectKey; object: FlowObject }> {
   const [kindName = '', name = '', ...more] = target.split('/');

@@ -1,7 +1,7 @@
 /** Sends a manual request for a run or workspace as an annotation, which admission validates and records (T1.8). */
 import { FIELD_MANAGER } from '../../../api/core/group.js';
 import { TERRAFORM_GROUP } from '../../../api/terraform/kind-names.js';
-import type { Cluster } from '../core/cluster.js';
+import type { ClusterConnection } from '../core/cluster.js';
 import { confirmAction, type ConfirmationPrompt } from '../core/confirm.js';
 import type { CommandContext } from '../core/context.js';
 import { tfKey, type TfKind, type TfObjectOf } from './objects.js';
@@ -18,7 +18,7 @@ export interface TfRequest {
 /** Shows the request, asks the user for confirmation and then submits it. */
 export async function confirmAndSubmitTfRequest(
   context: CommandContext,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   request: TfRequest,
   { intent, yes }: { intent: ConfirmationPrompt; yes: boolean },
 ): Promise<void> {

@@ -21,7 +21,7 @@ export interface DeliveryContext {
 }
 
 /** The state server was unavailable for too long. The undelivered data stays in the operation folder (T7.3). */
-export class ServerAway extends Error {
+export class StateServerUnavailable extends Error {
   override readonly name = 'ServerAway';
 }
 
@@ -38,7 +38,7 @@ export interface OperationDelivery {
 /**
  * Delivers the outcome of an operation in this order: the state, the output, the result.
  *
- * @throws ServerAway
+ * @throws StateServerUnavailable
  */
 export async function deliverOutcome(
   delivery: DeliveryContext,
@@ -96,7 +96,7 @@ async function saveState(client: DeliveryContext['client'], state: FoundState, p
 /**
  * Retries a request until it succeeds. Rejections are retried too, because a person may fix their cause.
  *
- * @throws ServerAway after retrying for `serverAway` milliseconds
+ * @throws StateServerUnavailable after retrying for `serverAway` milliseconds
  */
 export async function retryDelivery<T>(
   { times, log }: Pick<DeliveryContext, 'times' | 'log'>,
@@ -112,7 +112,7 @@ export async function retryDelivery<T>(
       const problem = errorMessage(error);
       if (problem !== lastLogged) log.warn({ problem }, warning);
       lastLogged = problem;
-      if (Date.now() >= deadline) throw new ServerAway(`${warning}: ${problem}`);
+      if (Date.now() >= deadline) throw new StateServerUnavailable(`${warning}: ${problem}`);
       // Jitter keeps runners that lost the server at the same time from retrying in lockstep.
       await sleep(PAUSE_MS * (0.5 + Math.random()));
     }

@@ -48,7 +48,7 @@ interface PartialResult {
 /**
  * Runs an operation and delivers its result to the state server.
  *
- * @throws ServerAway if the server was unavailable for too long. All data stays in the folder.
+ * @throws StateServerUnavailable if the server was unavailable for too long. All data stays in the folder.
  */
 export async function runOperation(context: OperationContext): Promise<OperationResult> {
   const { paths, heartbeat, runner, client, log, times } = context;

@@ -4,7 +4,7 @@ import { trackEngineProgress } from '../../../api/terraform/apply-progress.js';
 import type { RunnerIdentity } from '../../../api/terraform/operation-terms.js';
 import { resolveRunnerTimes } from '../../../api/terraform/runner-order.js';
 import { bootId, processStart } from '../../../runtime/process-identity.js';
-import { ServerAway } from './deliver.js';
+import { StateServerUnavailable } from './deliver.js';
 import { folderPaths, readRunnerOrder } from './folder.js';
 import { writeOnce } from '../shared/durable-files.js';
 import { createInterruption, interruptOnSignals } from './interruption.js';
@@ -74,7 +74,7 @@ export async function claimAndRunOperation({
     });
     return 0;
   } catch (error) {
-    if (!(error instanceof ServerAway)) throw error;
+    if (!(error instanceof StateServerUnavailable)) throw error;
     log.error(
       { err: error },
       'the state server was unavailable for too long; the undelivered data stays in the operation folder',

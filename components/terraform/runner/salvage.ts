@@ -77,7 +77,7 @@ interface OrphanedOperation {
 /**
  * Ends an operation whose runner is dead.
  *
- * @throws ServerAway; Error if the folder cannot be read
+ * @throws StateServerUnavailable; Error if the folder cannot be read
  */
 export async function salvage({ folder, client, log }: SalvageOptions): Promise<SalvageResult> {
   const paths = folderPaths(folder);

@@ -1,7 +1,7 @@
 /** Removes expired data (T1.6, T5.1, T9.3). */
 import type { StoreBackend } from './backend.js';
 import type { WorkspaceDocuments, Transact } from './documents.js';
-import type { ArtefactRow, OperationRow, PinRow, TaskRow, VersionRow } from './rows.js';
+import type { ArtifactRow, OperationRow, PinRow, TaskRow, VersionRow } from './rows.js';
 import { dropArtefact } from './runs.js';
 import { dropTasks } from './tasks.js';
 import { listStateVersions, removeStateVersion } from './versions.js';
@@ -69,7 +69,7 @@ async function deleteRunData(documents: WorkspaceDocuments, run: string): Promis
 }
 
 async function listReferencedBlobs(documents: WorkspaceDocuments): Promise<Set<string>> {
-  const artefacts = await documents.list<ArtefactRow>('artefact');
+  const artefacts = await documents.list<ArtifactRow>('artefact');
   const tasks = await documents.list<TaskRow>('task');
   const versions = await listStateVersions(documents);
   return new Set([

@@ -136,7 +136,7 @@ export interface HeartbeatRow {
   revision: number;
 }
 
-export interface ArtefactRow extends StoredContent {
+export interface ArtifactRow extends StoredContent {
   name: string;
   at: string;
 }

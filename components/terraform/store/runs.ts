@@ -3,7 +3,7 @@ import type { StoreBackend } from './backend.js';
 import type { ContentStore } from './contents.js';
 import type { WorkspaceDocuments, Transact } from './documents.js';
 import { StoreRefused } from './refused.js';
-import type { ArtefactRow, StoredContent, PinRow } from './rows.js';
+import type { ArtifactRow, StoredContent, PinRow } from './rows.js';
 import { cancelOpenTasks, requireTasksPassed, type TaskGate } from './tasks.js';
 
 /** All methods are idempotent. */
@@ -32,8 +32,8 @@ export interface RunStore {
   ): Promise<unknown>;
   once(run: string, name: WriteOnceDocument): Promise<unknown>;
   /** Stores an artifact. @throws StoreRefused `OtherDigest` if different content is stored under its name */
-  putArtefact(run: string, name: string, content: StoredContent): Promise<ArtefactRow>;
-  artefacts(run: string): Promise<ArtefactRow[]>;
+  putArtefact(run: string, name: string, content: StoredContent): Promise<ArtifactRow>;
+  artefacts(run: string): Promise<ArtifactRow[]>;
   /** Removes artifacts that will be created again. */
   discard(run: string, names: readonly string[]): Promise<void>;
   /** Marks the run as ended, which starts its retention period. */
@@ -92,7 +92,7 @@ export function createRunStore(options: {
     once: (run, name) => within(run, (documents) => documents.get(`${name}/${run}`)),
     putArtefact: (run, name, content) =>
       within(run, async (documents, { workspace }) => {
-        const before = await documents.get<ArtefactRow>(artefactKey(run, name));
+        const before = await documents.get<ArtifactRow>(artefactKey(run, name));
         if (before !== undefined) await contents.discard(workspace, content);
         if (before?.digest === content.digest) return before;
         if (before !== undefined)
@@ -100,13 +100,13 @@ export function createRunStore(options: {
             'OtherDigest',
             `${name} of run ${run} is already stored with digest ${before.digest}`,
           );
-        const row: ArtefactRow = { ...content, name, at: now().toISOString() };
+        const row: ArtifactRow = { ...content, name, at: now().toISOString() };
         await documents.put(artefactKey(run, name), row);
         return row;
       }),
     artefacts: (run) =>
       within(run, async (documents) =>
-        (await documents.list<ArtefactRow>(`artefact/${run}`)).map(({ row }) => row),
+        (await documents.list<ArtifactRow>(`artefact/${run}`)).map(({ row }) => row),
       ),
     discard: (run, names) =>
       within(run, async (documents) => {
@@ -129,7 +129,7 @@ const unknownRun = (run: string): StoreRefused =>
 
 /** Removes an artifact and its content. */
 export async function dropArtefact(documents: WorkspaceDocuments, key: string): Promise<void> {
-  const row = await documents.get<ArtefactRow>(key);
+  const row = await documents.get<ArtifactRow>(key);
   if (row === undefined) return;
   await documents.delete(key);
   documents.drop(row.blob);

@@ -116,6 +116,6 @@ function buildActionOrigin(
   const runId = runWorkflowId({ cluster, namespace, name, uid });
   // `tells` lists the workflows that receive the refresh signal. Rollbacks and their hooks run in a different workflow
   // than the stage.
-  const tells = [stageWorkflowId(runId, at.stage), rollbackWorkflowId(runId, at.stage)];
-  return { kind: 'action', key, execution: name, tells };
+  const notifies = [stageWorkflowId(runId, at.stage), rollbackWorkflowId(runId, at.stage)];
+  return { kind: 'action', key, execution: name, tells: notifies };
 }

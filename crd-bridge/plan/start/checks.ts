@@ -1,5 +1,5 @@
 /**
- * Checks that prevent an execution from starting accidentally, late or twice (docs/dev/contracts/plans.md#start). They
+ * Checks that prevent an execution from starting accidentally, late or twice (docs/dev/contracts/plans/5-executions.md#starting-an-execution). They
  * use only the object and its plan's history.
  */
 import { ANNOTATIONS, COPY_STAMP } from '../../../api/core/group.js';

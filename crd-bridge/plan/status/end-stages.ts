@@ -5,7 +5,7 @@
 import type { StageStatus } from '../../../api/plan/types.js';
 import type { Sealer } from '../../../api/core/seal.js';
 import type { RunDescription, Runs } from '../../../client/runs/runs.js';
-import type { Operation, RunBounds, SettlementInput } from '../../../workflows/plan/contract.js';
+import type { PlanOperation, RunBounds, SettlementInput } from '../../../workflows/plan/contract.js';
 import { sealedSettlement } from '../../../workflows/plan/sealed.js';
 import type { SettledAction, StageUpdate } from '../../../workflows/plan/contract-updates.js';
 import type { Log } from '../../core/log.js';
@@ -53,7 +53,7 @@ export type StagesEnd =
 export async function endOrphanedStages(
   deps: EndStagesDeps,
   run: RunDescription,
-  shown: { operation: Operation; stages: readonly StageStatus[]; fields: ExecutionLogFields },
+  shown: { operation: PlanOperation; stages: readonly StageStatus[]; fields: ExecutionLogFields },
   now: number,
 ): Promise<StagesEnd> {
   const { open, torn, stages, undone } = await inspectStageRuns(deps.runs, run, shown);

@@ -4,7 +4,7 @@ import type { StageStatus } from '../../../api/plan/types.js';
 import { listUndonePositions } from '../../../api/plan/undo/undo.js';
 import type { RunDescription, Runs } from '../../../client/runs/runs.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
-import type { Operation } from '../../../workflows/plan/contract.js';
+import type { PlanOperation } from '../../../workflows/plan/contract.js';
 import type { StageUpdate } from '../../../workflows/plan/contract-updates.js';
 
 /** The state of the stages of a closed run. */
@@ -37,7 +37,7 @@ const CONCURRENCY = 10;
 export async function inspectStageRuns(
   runs: Pick<Runs, 'describeChild' | 'stageResult'>,
   { workflowId, runId }: { workflowId: string; runId?: string },
-  run: { operation: Operation; stages: readonly StageStatus[] },
+  run: { operation: PlanOperation; stages: readonly StageStatus[] },
 ): Promise<StageRuns> {
   const found: StageRuns = { open: [], torn: [], stages: [], undone: [] };
   const isRevert = run.operation === 'Revert';

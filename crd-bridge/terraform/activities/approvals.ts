@@ -65,7 +65,7 @@ export function validatePlanReview(
 }
 
 /** A valid approval. */
-export interface Approval {
+export interface TfApproval {
   id: string;
   user: string;
   at: string;
@@ -76,8 +76,8 @@ export interface Approval {
  * Returns the valid approvals among a run's requests, one per user, oldest first. If the installation allows unverified
  * requests, each of them counts as a separate user.
  */
-export function collectValidApprovals(requests: readonly RequestRecord[], plan: PendingPlan): Approval[] {
-  const counted = new Map<string, Approval>();
+export function collectValidApprovals(requests: readonly RequestRecord[], plan: PendingPlan): TfApproval[] {
+  const counted = new Map<string, TfApproval>();
   for (const record of requests) {
     const approverKey = record.user === UNVERIFIED_USER ? record.id : record.user;
     if (record.verb !== 'approve' || counted.has(approverKey)) continue;

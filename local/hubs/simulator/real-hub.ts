@@ -4,7 +4,7 @@ import { createEndpointClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import { createInformer, type Informer } from '../../../kube/informer.js';
 import { parseKubeconfig } from '../../kubeconfig.js';
-import { openEmbeddedCluster } from '../../open-cluster.js';
+import { openLocalCluster } from '../../open-cluster.js';
 import { HUB_TYPES, type SimulatedHub, type SimulatedObjects } from './world.js';
 
 /**
@@ -15,7 +15,7 @@ export async function openRealHub(
   name: string,
   kubeconfig: string,
 ): Promise<SimulatedHub & { caches: Informer[] }> {
-  const kube = await openEmbeddedCluster(kubeconfig);
+  const kube = await openLocalCluster(kubeconfig);
   const { server, ca } = parseKubeconfig(await readFile(kubeconfig, 'utf8'));
   const dispatcher = new Agent({ connect: { ca } });
   const caches = Object.values(HUB_TYPES).map((type) =>

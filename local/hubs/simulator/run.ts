@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { createServer } from 'node:http';
 import { KubeError } from '../../../kube/error.js';
 import { createInformer } from '../../../kube/informer.js';
-import { openEmbeddedCluster } from '../../open-cluster.js';
+import { openLocalCluster } from '../../open-cluster.js';
 import { createSimulatorQueue } from './work-queue.js';
 import { createFleet } from './fleet.js';
 import { DELAY_CONFIG_MAP, type DelaySettings } from './delays.js';
@@ -38,7 +38,7 @@ const SHARED_KINDS = ['KlusterletConfig', 'ClusterManager', 'Secret'];
 
 /** Starts the simulator against real API servers. It runs until the process exits. */
 export async function startSimulator(config: SimulatorConfig, log: (line: string) => void): Promise<void> {
-  const global = await openEmbeddedCluster(config.global);
+  const global = await openLocalCluster(config.global);
   const hubs = await Promise.all(Object.entries(config.hubs).map(([name, file]) => openRealHub(name, file)));
   const accounts = createInformer({ kube: global, ...MANAGED_ACCOUNT });
   const maps = createInformer<SimulatedObject>({

@@ -45,7 +45,7 @@ export function createFleet(): Fleet {
       args: [join(build.root, 'dist', 'programs', `${FILES[component]}.js`)],
       env: {
         DROVER_KUBECONFIG: servers.kubeconfig,
-        DROVER_SEAL_RING: dataPaths(servers.dataDir).sealRing,
+        DROVER_SEAL_RING: dataPaths(servers.dataDir).sealKeyring,
         DROVER_CONTROLLER_IDENTITY: 'true',
         DROVER_EGRESS_ALLOW_LOOPBACK: 'true',
         DROVER_HEALTH_PORT: String(health),

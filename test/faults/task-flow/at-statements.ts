@@ -18,20 +18,20 @@ export const injectFaultsAtStatements = (
 ): Promise<FaultSessionResult> =>
   runFaultSession({}, async (environment) => {
     const violations: string[] = [];
-    const struck: string[] = [];
+    const injected: string[] = [];
     let isInjecting = true;
-    let strikes = 0;
+    let rounds = 0;
     const scenarios = Array.from({ length: targets.journeys }, async (_, index) => {
       // Staggered, so that one fault hits different tasks.
       await sleep(index * GATHER_MS);
       while (isInjecting) violations.push(...(await runFlowScenario(environment, lifecycleScenario)));
     });
-    const isEnough = (): boolean => strikes >= targets.strikes && struck.length >= targets.faults;
-    for (; !isEnough() && violations.length === 0; strikes += 1)
-      struck.push(...(await injectFault(environment, targets.from + strikes)));
+    const isEnough = (): boolean => rounds >= targets.strikes && injected.length >= targets.faults;
+    for (; !isEnough() && violations.length === 0; rounds += 1)
+      injected.push(...(await injectFault(environment, targets.from + rounds)));
     isInjecting = false;
     await Promise.all(scenarios);
-    return { strikes, struck, violations };
+    return { strikes: rounds, struck: injected, violations };
   });
 
 /** @returns the tasks that the flows were running */

@@ -23,8 +23,8 @@ const LOST = { reconnect: 'never' };
 const MINUTE = 60_000;
 const FORWARD = ['Validating', 'Initializing', 'Deploying', 'Registering'];
 
-const many = (count: number, prefix: string, knobs = {}) =>
-  Object.fromEntries(Array.from({ length: count }, (_, index) => [`${prefix}${index}`, knobs]));
+const many = (count: number, prefix: string, settings = {}) =>
+  Object.fromEntries(Array.from({ length: count }, (_, index) => [`${prefix}${index}`, settings]));
 const credential = (world: InMemoryHubs) => world.global.peek('ManagedServiceAccount', 'move', 'hub-b');
 
 /** Makes a party permanently unresponsive from the first time a step is scheduled. */

@@ -1,6 +1,6 @@
 /**
  * An in-memory model of a hub and two managed clusters, for testing placement logic. Its agents apply manifests, demote
- * and promote volumes, and lose data where real agents would (docs/dev/contracts/placement.md, P4.4). The model is the
+ * and promote volumes, and lose data where real agents would (docs/dev/contracts/placement/1-resources.md, P4.4). The model is the
  * test oracle and is independent of the product's logic.
  */
 import { compareFencingTokens } from '../../../api/placement/token.js';

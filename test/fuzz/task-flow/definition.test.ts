@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { createLanes } from '../../../activities/task-flow/lanes.js';
+import { createConcurrencySlots } from '../../../activities/task-flow/concurrency-slots.js';
 import { each, flow, task, defineThing, wait } from './thing.js';
 
 const done = wait('done', { until: () => true });
@@ -52,7 +52,7 @@ test('[F1.1] [F1.2] one error lists all problems of a definition', () => {
 });
 
 test('[F3.8] a peer whose concurrency slots are full rejects calls without affecting other peers (ob-operator 37, 325, 326)', async () => {
-  const slots = createLanes();
+  const slots = createConcurrencySlots();
   let release = (): void => undefined;
   const gate = new Promise<void>((resolve) => (release = resolve));
   const held = Array.from({ length: 8 }, () => slots.run('dead', () => gate));

@@ -31,58 +31,58 @@ function abc(outcome: unknown, onFailure?: FailureRule<'failed' | 'running'>) {
 
 describe('failures', () => {
   test('[F2.2] [F4.1] [F4.2] [F4.4] starting over keeps the status, plan and retry count until the flow is archived (ob-operator 94)', async () => {
-    const { rig, script } = abc(FAILURE, { maxRetry: 2, failureStatus: 'running' });
-    await rig.run(2900);
+    const { rig: env, script } = abc(FAILURE, { maxRetry: 2, failureStatus: 'running' });
+    await env.run(2900);
     expect(script.calls.join()).toBe('a0,b0,a1,b1');
-    await rig.run(HOUR);
-    expect([script.calls.length, script.plans, rig.trace, rig.reason('Archived')]).toEqual([
+    await env.run(HOUR);
+    expect([script.calls.length, script.plans, env.trace, env.reason('Archived')]).toEqual([
       6,
       1,
       ['new', 'Failed'],
       'Archived',
     ]);
-    expect(rig.object.status).not.toHaveProperty('operationContext');
+    expect(env.object.status).not.toHaveProperty('operationContext');
   });
 
   test('[F2.2] [F4.1] a new generation ends the backoff and recomputes the plan', async () => {
-    const { rig, script } = abc(FAILURE);
-    await rig.run(HOUR);
+    const { rig: env, script } = abc(FAILURE);
+    await env.run(HOUR);
     script.outcome = undefined;
-    await rig.change().run();
-    expect([script.plans, rig.object.status?.observedGeneration]).toEqual([2, 2]);
+    await env.change().run();
+    expect([script.plans, env.object.status?.observedGeneration]).toEqual([2, 2]);
   });
 
   test('[F3.3] [F3.4] [F3.5] transient errors keep the round until the deadline (ob-operator 290)', async () => {
-    const { rig, script } = abc(transient('busy'), { failureStatus: 'failed' });
-    await rig.run(HOUR / 2 - 1);
-    expect([[...new Set(script.calls)], rig.reason('Progressing')]).toEqual([['a0', 'b0'], 'Retrying']);
-    await rig.run();
-    expect(rig.trace).toEqual(['new', 'failed']);
-    expect(rig.events.at(-1)).toMatch(/DeadlineExceeded.*busy/);
+    const { rig: env, script } = abc(transient('busy'), { failureStatus: 'failed' });
+    await env.run(HOUR / 2 - 1);
+    expect([[...new Set(script.calls)], env.reason('Progressing')]).toEqual([['a0', 'b0'], 'Retrying']);
+    await env.run();
+    expect(env.trace).toEqual(['new', 'failed']);
+    expect(env.events.at(-1)).toMatch(/DeadlineExceeded.*busy/);
   });
 
   test('[F3.6] [F5.5] [F6.1] the deadline is suspended while the peer is unreachable and while the object is paused', async () => {
-    const { rig, script } = abc(unreachable('silent'), { failureStatus: 'failed' });
-    expect((await rig.run(HOUR)).reason('Progressing')).toBe('PeerUnreachable');
+    const { rig: env, script } = abc(unreachable('silent'), { failureStatus: 'failed' });
+    expect((await env.run(HOUR)).reason('Progressing')).toBe('PeerUnreachable');
     script.outcome = pending('not yet');
-    await rig.run(HOUR / 4);
+    await env.run(HOUR / 4);
     const calls = script.calls.length;
-    await rig.change(PAUSED).run(HOUR);
+    await env.change(PAUSED).run(HOUR);
     expect(script.calls).toHaveLength(calls);
-    expect((await rig.change({ blocked: undefined }).run(HOUR / 5)).trace).toEqual(['new']);
-    expect((await rig.run(HOUR / 5)).trace).toEqual(['new', 'failed']);
+    expect((await env.change({ blocked: undefined }).run(HOUR / 5)).trace).toEqual(['new']);
+    expect((await env.run(HOUR / 5)).trace).toEqual(['new', 'failed']);
   });
 
   test('[F4.5] a deletion is never archived', async () => {
-    const { rig } = abc(FAILURE);
-    await rig.change(DELETED).run(12 * HOUR);
-    expect([rig.trace.at(-1), rig.reason('DeletionBlocked')]).toEqual(['deleting', 'BackingOff']);
+    const { rig: env } = abc(FAILURE);
+    await env.change(DELETED).run(12 * HOUR);
+    expect([env.trace.at(-1), env.reason('DeletionBlocked')]).toEqual(['deleting', 'BackingOff']);
   });
 
   test('[F3.7] an interrupted task is settled under its old key before it runs again', async () => {
     const calls: string[] = [];
     const note = (what: string, key: string) => Promise.resolve(void calls.push(`${what} ${key}`));
-    const rig = new InterpreterDriver(
+    const env = new InterpreterDriver(
       defineThing({
         tasks: [
           task('t', {
@@ -92,7 +92,7 @@ describe('failures', () => {
         ],
       }),
     );
-    await (await rig.run(0)).hint('retry').run(0);
+    await (await env.run(0)).hint('retry').run(0);
     expect(calls).toEqual(['run u/1/f1/t0/0', 'settle u/1/f1/t0/0', 'run u/1/f1/t0/1']);
   });
 
@@ -101,13 +101,13 @@ describe('failures', () => {
     const one = task('one', {
       run: (c) => (calls.push(c.item) === 1 ? Promise.reject(FAILURE) : Promise.resolve()),
     });
-    const rig = new InterpreterDriver(
+    const env = new InterpreterDriver(
       defineThing({
         tasks: [each('all', { items: () => ['x', 'y', 'z'], parallel: 2, tasks: [one] })],
         onFailure: { strategy: 'retry from current' },
       }),
     );
-    await rig.run(HOUR);
+    await env.run(HOUR);
     expect(calls.join()).toBe('x,y,x,z');
   });
 
@@ -124,13 +124,13 @@ describe('failures', () => {
     ['InvalidResult', () => 'elsewhere'],
     ['Error', (status: string) => JSON.parse(status) as string],
   ])('[F2.1] a faulty select is reported as %s', async (reason, select) => {
-    const rig = new InterpreterDriver(
+    const env = new InterpreterDriver(
       defineThing(
         { tasks: [wait('w', { until: () => true })] },
         { select: ({ status }) => select(status) as 'running' },
       ),
     );
-    expect((await rig.run(HOUR)).reason('Ready')).toBe(reason);
+    expect((await env.run(HOUR)).reason('Ready')).toBe(reason);
   });
 });
 
@@ -159,11 +159,11 @@ describe('[F6.4] verbs', () => {
     ['deleting', 'deleting', 'b1 c1 deleting', 'c1 deleting', 'Deleting'],
   ] as const)('handles cancel, retry, skip and reset when the object is %s', async (state, ...expected) => {
     const found = ['cancel', 'retry', 'skip', 'reset'].map(async (verb) => {
-      const { rig, script } = STATES[state]();
-      await rig.run();
+      const { rig: env, script } = STATES[state]();
+      await env.run();
       Object.assign(script, { outcome: undefined, calls: [] });
-      await rig.hint(verb, 'resting').run(HOUR);
-      return rig.answers[0] === 'Successful' ? [...script.calls, rig.trace.at(-1)].join(' ') : rig.answers[0];
+      await env.hint(verb, 'resting').run(HOUR);
+      return env.answers[0] === 'Successful' ? [...script.calls, env.trace.at(-1)].join(' ') : env.answers[0];
     });
     expect(await Promise.all(found)).toEqual(expected);
   });
@@ -171,15 +171,15 @@ describe('[F6.4] verbs', () => {
 
 describe('after an upgrade or a takeover from another operator', () => {
   test('[F1.3] a flow in progress keeps its task order, and waits for a task that was renamed', async () => {
-    const { rig, script, step } = abc(pending('not yet'));
-    await rig.run();
+    const { rig: env, script, step } = abc(pending('not yet'));
+    await env.run();
     Object.assign(script, { outcome: undefined, calls: [] });
     const tasks = ['c', 'renamed', 'a'].map(step);
-    rig.definition = defineThing({ tasks });
-    expect((await rig.run(HOUR)).reason('Progressing')).toBe('TaskUnknown');
-    rig.definition = defineThing({ tasks }, { formerTasks: [step('b')] });
-    await rig.run(HOUR);
-    expect([script.calls, rig.trace]).toEqual([
+    env.definition = defineThing({ tasks });
+    expect((await env.run(HOUR)).reason('Progressing')).toBe('TaskUnknown');
+    env.definition = defineThing({ tasks }, { formerTasks: [step('b')] });
+    await env.run(HOUR);
+    expect([script.calls, env.trace]).toEqual([
       ['b0', 'c0'],
       ['new', 'running'],
     ]);
@@ -199,11 +199,11 @@ describe('after an upgrade or a takeover from another operator', () => {
   ])(
     '[F2.6] results in %s after adopting status "%s" with context %j',
     async (expected, status, operationContext) => {
-      const { rig, script } = abc(undefined);
-      rig.object.status = { status, operationContext };
-      await rig.run(HOUR);
-      expect(script.calls.join() || rig.reason('Ready')).toBe(expected);
-      expect((await rig.hint('reset', 'resting').run()).reason('Ready')).toBe('Resting');
+      const { rig: env, script } = abc(undefined);
+      env.object.status = { status, operationContext };
+      await env.run(HOUR);
+      expect(script.calls.join() || env.reason('Ready')).toBe(expected);
+      expect((await env.hint('reset', 'resting').run()).reason('Ready')).toBe('Resting');
     },
   );
 });

@@ -9,7 +9,7 @@ import { Client, Connection } from '@temporalio/client';
 import type { KubeClient } from '../../../kube/client.js';
 import { applyObject, readObjects } from '../../../local/apply.js';
 import { down, up } from '../../../local/index.js';
-import { openEmbeddedCluster } from '../../../local/open-cluster.js';
+import { openLocalCluster } from '../../../local/open-cluster.js';
 import { dataPaths } from '../../../local/paths.js';
 import { DEFAULT_SIM_SETTINGS, type SimSettings } from '../../../local/placement/settings.js';
 import { samplePolicies } from '../../../local/placement/sample.js';
@@ -91,7 +91,7 @@ export async function startPlacementTestEnv(
       progress: () => undefined,
     });
   const { endpoints, kubeconfig } = await start('deploy/crds');
-  const hub = await openEmbeddedCluster(kubeconfig);
+  const hub = await openLocalCluster(kubeconfig);
   for (const object of [...(await readObjects('deploy/placement')), ...samplePolicies()])
     await applyObject(hub, object);
   const [east, west] = [await openSimCluster(dataDir, 'east'), await openSimCluster(dataDir, 'west')];

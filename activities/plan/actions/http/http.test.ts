@@ -424,8 +424,8 @@ describe('redirects', () => {
   });
 
   it('does not follow a redirect to a blocked address [SEC5] [S3.20]', async () => {
-    const { url } = await serve((request, response) =>
-      response.writeHead(307, { location: `http://0.0.0.0:${request.socket.localPort}/` }).end(),
+    const { url } = await serve((_request, response) =>
+      response.writeHead(307, { location: `http://0.0.0.0:${response.socket?.localPort}/` }).end(),
     );
     expect(await send({ url, method: 'POST' })).toMatchObject({
       kind: 'failed',

@@ -7,7 +7,7 @@ import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { portOf } from '../../../core/addresses.js';
 import type { EgressPolicy } from '../../../core/egress.js';
 import { egressFinding, problemFinding, untriedFinding } from '../../../core/finding.js';
-import type { Finding } from '../../../core/finding.js';
+import type { PreflightFinding } from '../../../core/finding.js';
 import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
 import { firstHeaderValue } from '../../../core/http-body.js';
 import { sendHttpRequest } from '../../../core/http-exchange.js';
@@ -37,7 +37,7 @@ export function createHttpHandler(
 ): PreflightHandler {
   return {
     run: (attempt) => send(attempt, { egress, traceRequest }),
-    look: (attempt, { listsUnknown }) => preflightRequest(attempt, egress, listsUnknown),
+    inspect: (attempt, { listsUnknown }) => preflightRequest(attempt, egress, listsUnknown),
     undo: () =>
       Promise.resolve({
         kind: 'skipped',
@@ -58,7 +58,7 @@ async function preflightRequest(
   attempt: Attempt,
   egress: EgressPolicy,
   listsUnknown: boolean,
-): Promise<Finding> {
+): Promise<PreflightFinding> {
   const { http } = attempt.action;
   if (http === undefined) return untriedFinding('the action has no "http" block');
   const built = await buildHttpRequest(http, attempt);

@@ -5,7 +5,7 @@ import { renderString, renderUrl } from '../../../../api/plan/template/render.js
 import type { NotifyAction } from '../../../../api/plan/types.js';
 import type { EgressPolicy } from '../../../core/egress.js';
 import { egressFinding, untriedFinding } from '../../../core/finding.js';
-import type { Finding } from '../../../core/finding.js';
+import type { PreflightFinding } from '../../../core/finding.js';
 import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
 import { checkRequestAllowed, sendWithRedirects } from '../http/http.js';
 import type { HttpSendPlan } from '../http/http.js';
@@ -28,7 +28,7 @@ export function createNotifyHandler(
 ): PreflightHandler {
   return {
     run: (attempt) => run(attempt, { egress, traceRequest }),
-    look: (attempt, { listsUnknown }) => preflightMessage(attempt, egress, listsUnknown),
+    inspect: (attempt, { listsUnknown }) => preflightMessage(attempt, egress, listsUnknown),
     undo: () =>
       Promise.resolve({
         kind: 'skipped',
@@ -74,7 +74,7 @@ async function preflightMessage(
   attempt: Attempt,
   egress: EgressPolicy,
   listsUnknown: boolean,
-): Promise<Finding> {
+): Promise<PreflightFinding> {
   const refused = await checkMessageAllowed(attempt, egress);
   return refused === undefined
     ? untriedFinding('the message is not sent during preflight')

@@ -13,7 +13,7 @@ import { describeRemovedFields, findRemovedFields } from './managed-fields.js';
 import { addObjectContext } from './object-errors.js';
 import { formatLostListItems, formatRemovedFields, fieldValidationFor } from './object-effect.js';
 import { patchBody, buildReplaceBody } from './object-body.js';
-import type { Finding } from '../../../core/finding.js';
+import type { PreflightFinding } from '../../../core/finding.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { describeConflicts, ownershipConflicts, conflictsWithOtherManagers } from './ownership.js';
 
@@ -31,7 +31,7 @@ export interface DryRunOptions {
 export async function dryRunWrite(
   task: ObjectTask,
   options: DryRunOptions,
-): Promise<[Finding, ...Finding[]]> {
+): Promise<[PreflightFinding, ...PreflightFinding[]]> {
   const key = keyOf(task.object);
   const shown = describeKey(key);
   try {
@@ -47,7 +47,7 @@ export async function dryRunWrite(
   }
 }
 
-type Findings = [Finding, ...Finding[]];
+type Findings = [PreflightFinding, ...PreflightFinding[]];
 
 const accepted = (message: string): Findings => [{ level: 'ok', reason: 'Accepted', message }];
 
@@ -117,7 +117,7 @@ async function tryApply(task: ObjectTask, options: DryRunOptions): Promise<Findi
   const what = `${shown} ${current === undefined ? 'would be created' : 'would be changed'}`;
   const apply = (force: boolean): Promise<KubeObject> =>
     kube.patch(key, object, { kind: 'apply', force, ...writeOptions(task, options) });
-  const warnings: Finding[] = [];
+  const warnings: PreflightFinding[] = [];
   let stored: KubeObject;
   try {
     stored = await apply(false);

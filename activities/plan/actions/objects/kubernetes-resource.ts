@@ -23,7 +23,7 @@ import { waitForCrdServed } from './crd-served.js';
 
 /**
  * Handles KubernetesResource actions, which write one or more objects of any kind (KubernetesResourceAction in
- * bcs-drplan-controller; docs/dev/contracts/plans.md#kubernetesresource).
+ * bcs-drplan-controller; docs/dev/contracts/plans/3-actions.md#kubernetesresource).
  */
 export function createKubernetesResourceHandler(options: Partial<ObjectHandlerOptions> = {}): ObjectHandler {
   const bounds = { finalizerWaitMs: options.finalizerWaitMs ?? FINALIZER_WAIT_MS };

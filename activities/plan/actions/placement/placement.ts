@@ -19,7 +19,7 @@ import type { DRPlacementControl } from '../../../../api/placement/types.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import type { WatchPool } from '../../objects/watch-pool.js';
-import { problemFinding, untriedFinding, type Finding } from '../../../core/finding.js';
+import { problemFinding, untriedFinding, type PreflightFinding } from '../../../core/finding.js';
 import type { Attempt, AttemptResult, Handler } from '../../attempt/handler.js';
 import { isAutomaticUndo, refusalResult, interruptedUndoResult } from '../objects/object-action.js';
 import { capturePriorState } from '../objects/object-perform.js';
@@ -38,7 +38,7 @@ const NOT_IN_A_DRILL = 'a Drill does not relocate';
 export function createPlacementHandler(
   action: PlacementAction,
   watches: WatchPool,
-): Handler & Required<Pick<Handler, 'capture' | 'look'>> {
+): Handler & Required<Pick<Handler, 'capture' | 'inspect'>> {
   const open = (attempt: Attempt): MoveAttempt => {
     const { cluster = '', dryRun = false } = attempt.action.placement ?? {};
     const move = {
@@ -51,7 +51,7 @@ export function createPlacementHandler(
   return {
     run: (attempt) => run(open(attempt)),
     undo: (attempt) => undo(open(attempt)),
-    look: (attempt) => preflightMove(open(attempt)),
+    inspect: (attempt) => preflightMove(open(attempt)),
     settle: async (attempt) => (isAutomaticUndo(attempt) ? interruptedUndoResult() : settle(open(attempt))),
     capture(attempt) {
       const { object, move } = open(attempt);
@@ -237,9 +237,9 @@ function checkCanMoveBack(control: DRPlacementControl, forward: PlacementMove): 
   };
 }
 
-async function preflightMove(moveAttempt: MoveAttempt): Promise<Finding> {
+async function preflightMove(moveAttempt: MoveAttempt): Promise<PreflightFinding> {
   const { object, move } = moveAttempt;
-  const ok = (message: string): Finding => ({ level: 'ok', reason: 'Accepted', message });
+  const ok = (message: string): PreflightFinding => ({ level: 'ok', reason: 'Accepted', message });
   if (isRehearsedRelocate(move)) return ok(NOT_IN_A_DRILL);
   const control = await object.read();
   if (control === undefined) return untriedFinding(`${object.name} does not exist yet`);

@@ -47,7 +47,7 @@ export async function runCodecCommand(context: CommandContext, options: CodecOpt
 /** Returns the Web UI origins of the local environment, if it is running. */
 async function localWebUiOrigins(context: CommandContext): Promise<string[]> {
   const cluster = await context.openCluster().catch(() => undefined);
-  const ui = cluster?.embedded?.endpoints.temporalUi;
+  const ui = cluster?.local?.endpoints.temporalUi;
   if (!ui) return [];
   const { protocol, port } = new URL(ui);
   return ['127.0.0.1', 'localhost'].map((host) => `${protocol}//${host}:${port}`);

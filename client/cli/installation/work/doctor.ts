@@ -2,7 +2,7 @@ import { errorMessage } from '../../../../api/core/errors.js';
 import { API_VERSION } from '../../../../api/core/group.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
-import { doctor, type Finding } from '../../../../local/index.js';
+import { doctor, type DoctorFinding } from '../../../../local/index.js';
 import { CliError } from '../../core/cli-error.js';
 import { EXIT } from '../../core/exit-codes.js';
 import type { CommandContext } from '../../core/context.js';
@@ -45,7 +45,7 @@ export async function runDoctorCommand(
   return findings.some((finding) => finding.level === 'problem') ? EXIT.error : EXIT.ok;
 }
 
-async function clusterFindings(context: CommandContext): Promise<Finding[]> {
+async function clusterFindings(context: CommandContext): Promise<DoctorFinding[]> {
   const subject = 'your cluster';
   try {
     const { kube, context: name } = await context.openCluster();
@@ -54,13 +54,13 @@ async function clusterFindings(context: CommandContext): Promise<Finding[]> {
       path: '/version',
       timeoutMs: 10_000,
     });
-    const found: Finding = {
+    const found: DoctorFinding = {
       subject,
       level: 'ok',
       message: `context ${name} (${kube.server}) is reachable, ${version.gitVersion}`,
     };
     const missingCrds = await Promise.all(
-      (['DRPlan', 'DRWorkflow', 'DRPlanExecution'] as const).map(async (kind): Promise<Finding[]> => {
+      (['DRPlan', 'DRWorkflow', 'DRPlanExecution'] as const).map(async (kind): Promise<DoctorFinding[]> => {
         try {
           await kube.resolve(API_VERSION, kind);
           return [];
@@ -100,7 +100,7 @@ async function clusterFindings(context: CommandContext): Promise<Finding[]> {
 }
 
 /** This check matters only for migrations, so missing permissions are not reported. */
-async function globalHubFindings(kube: KubeClient): Promise<Finding[]> {
+async function globalHubFindings(kube: KubeClient): Promise<DoctorFinding[]> {
   const message = await findGlobalHubManager(kube, GLOBAL_HUB_NAMESPACE).catch(() => undefined);
   const advice =
     'wait for its migrations to finish and scale it to 0, or use another namespace with --migration-namespaces';
@@ -110,7 +110,7 @@ async function globalHubFindings(kube: KubeClient): Promise<Finding[]> {
 /**
  * Runs of a lost cluster stay open forever. Open runs of a live cluster that shares the Temporal namespace are normal.
  */
-async function otherRunsFindings(context: CommandContext): Promise<Finding[]> {
+async function otherRunsFindings(context: CommandContext): Promise<DoctorFinding[]> {
   // Other findings already report a missing cluster or Temporal server.
   const cluster = await context.openCluster().catch(() => undefined);
   if (cluster === undefined) return [];
@@ -141,7 +141,7 @@ async function otherRunsFindings(context: CommandContext): Promise<Finding[]> {
 const MAX_NAMED_RUNS = 5;
 
 /** Webhooks are optional, so their absence is only a warning. */
-async function webhookFindings(kube: KubeClient): Promise<Finding[]> {
+async function webhookFindings(kube: KubeClient): Promise<DoctorFinding[]> {
   const webhooks = await findDroverWebhooks(kube).catch((error: unknown) => {
     if (error instanceof KubeError && error.code === 403) return undefined;
     throw error;
@@ -160,7 +160,7 @@ async function webhookFindings(kube: KubeClient): Promise<Finding[]> {
 }
 
 /** Unreachable webhooks block the creation of all Drover objects. */
-async function unreachableFindings(kube: KubeClient): Promise<Finding[]> {
+async function unreachableFindings(kube: KubeClient): Promise<DoctorFinding[]> {
   const answer = await probeWebhooks(kube);
   if (answer.kind !== 'unreachable') return [];
   return [
@@ -175,9 +175,9 @@ async function unreachableFindings(kube: KubeClient): Promise<Finding[]> {
 }
 
 /** Reports CRDs that differ from those of this release. */
-async function crdFindings(kube: KubeClient): Promise<Finding[]> {
+async function crdFindings(kube: KubeClient): Promise<DoctorFinding[]> {
   const gaps = await readCrdGaps(kube);
-  return gaps.flatMap(({ kind, state, lacks: [lacking] }): Finding[] => {
+  return gaps.flatMap(({ kind, state, lacks: [lacking] }): DoctorFinding[] => {
     if (lacking !== undefined)
       return [
         {
@@ -202,14 +202,14 @@ async function crdFindings(kube: KubeClient): Promise<Finding[]> {
 const OWN_WEBHOOKS = 'drover';
 
 /** Reports whether the controller that Drover replaces is still running or has left webhooks behind. */
-async function previousControllerFindings(kube: KubeClient): Promise<Finding[]> {
+async function previousControllerFindings(kube: KubeClient): Promise<DoctorFinding[]> {
   const subject = 'previous controller';
   try {
     const [signs, webhooks] = await Promise.all([
       findPreviousController(kube, { names: PREVIOUS_CONTROLLER_NAMES }),
       findForeignWebhooks(kube, OWN_WEBHOOKS),
     ]);
-    const running: Finding[] =
+    const running: DoctorFinding[] =
       signs.length === 0
         ? []
         : [
@@ -221,7 +221,7 @@ async function previousControllerFindings(kube: KubeClient): Promise<Finding[]> 
                 'wait for its executions to finish, then scale it to zero; the bridge detects this automatically',
             },
           ];
-    const left = webhooks.map(({ kind, name, blocks }): Finding => ({
+    const left = webhooks.map(({ kind, name, blocks }): DoctorFinding => ({
       subject,
       level: blocks && signs.length === 0 ? 'problem' : 'warning',
       message: `${kind} "${name}" does not belong to Drover but intercepts Drover objects${blocks ? ': they cannot be created or updated while it is unreachable' : ''}`,
@@ -241,7 +241,7 @@ async function previousControllerFindings(kube: KubeClient): Promise<Finding[]> 
 }
 
 /** Renders a finding on one line, with its advice below. */
-export function renderFinding({ subject, level, message, advice }: Finding, style: Style): string[] {
+export function renderFinding({ subject, level, message, advice }: DoctorFinding, style: Style): string[] {
   const SUBJECT_WIDTH = 24;
   const sign = { ok: style.sign('Succeeded'), warning: style.warn('!'), problem: style.sign('Failed') }[
     level

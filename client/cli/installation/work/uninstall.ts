@@ -3,7 +3,7 @@ import type { KubeClient } from '../../../../kube/client.js';
 import type { ObjectKey } from '../../../../kube/object.js';
 import { CliError } from '../../core/cli-error.js';
 import { confirmAction } from '../../core/confirm.js';
-import { runsControlPlane, type Cluster } from '../../core/cluster.js';
+import { runsControlPlane, type ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { findServingBridge } from '../../core/serving-bridge.js';
@@ -38,7 +38,7 @@ export async function runUninstallCommand(
   options: UninstallOptions,
 ): Promise<number> {
   const { terminal } = context;
-  const { kube, context: name, embedded } = await context.openCluster();
+  const { kube, context: name, local } = await context.openCluster();
   const found = await findInstallation(kube);
   const live = found.executions.filter(({ hasEnded }) => !hasEnded);
   await confirmAction(
@@ -55,7 +55,7 @@ export async function runUninstallCommand(
   );
   await ensureRunsFinished(context, kube, live, options);
   await remove(context, kube, found.deployments, 'bridge and worker');
-  if (options.ignoreBridge !== true) await ensureNoBridgeRunning(context, kube, { found, embedded });
+  if (options.ignoreBridge !== true) await ensureNoBridgeRunning(context, kube, { found, embedded: local });
   await remove(context, kube, found.webhooks, 'webhooks');
   const released = await removeExecutionFinalizers(kube);
   if (released > 0) terminal.note(`finalizers: removed from ${pluralize(released, 'execution')}`);
@@ -73,7 +73,7 @@ export async function runUninstallCommand(
     });
   }
   for (const group of now.groupsInUse) terminal.note(`kept: ${describeKeptGroup(group)}`);
-  if (embedded !== undefined) {
+  if (local !== undefined) {
     terminal.out('Drover was removed from this cluster. To stop the processes started by "up", run:');
     terminal.out(`  ${context.formatCommand('down')}`);
     return EXIT.ok;
@@ -91,7 +91,7 @@ export async function runUninstallCommand(
 async function ensureNoBridgeRunning(
   context: CommandContext,
   kube: KubeClient,
-  { found, embedded }: { found: Installation; embedded: Cluster['embedded'] },
+  { found, embedded }: { found: Installation; embedded: ClusterConnection['local'] },
 ): Promise<void> {
   const serving = await findServingBridge(kube, {
     onWait: (seconds) =>
@@ -104,7 +104,7 @@ async function ensureNoBridgeRunning(
   });
 }
 
-function formatStopHint(context: CommandContext, embedded: Cluster['embedded']): string {
+function formatStopHint(context: CommandContext, embedded: ClusterConnection['local']): string {
   if (embedded === undefined)
     return 'stop the bridge and worker that run outside the cluster, then run this command again';
   const stops = `this bridge was started by "up": ${context.formatCommand('down')} stops it`;

@@ -165,5 +165,8 @@ function suggestNextSteps({ formatCommand }: CommandContext, control: DRPlacemen
 }
 
 /** Rewrites the `drover` commands in a message as they must be typed on this machine. */
-const rewriteCommands = (message: string, say: CommandContext['formatCommand']): string =>
-  message.replace(/`drover (placement [^`]+) -n [^`]+`/g, (_, command: string) => `\`${say(command)}\``);
+const rewriteCommands = (message: string, formatCommand: CommandContext['formatCommand']): string =>
+  message.replace(
+    /`drover (placement [^`]+) -n [^`]+`/g,
+    (_, command: string) => `\`${formatCommand(command)}\``,
+  );

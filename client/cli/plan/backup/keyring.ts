@@ -7,7 +7,7 @@ import { SEAL_SECRET } from '../../../../kube/seal-secret.js';
 import { writeJson } from '../../../../local/state.js';
 import { readEntriesFile } from '../../../../runtime/entries-file.js';
 import { CliError } from '../../core/cli-error.js';
-import type { Cluster } from '../../core/cluster.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 
 export type KeyringLocation = { kind: 'file'; path: string } | { kind: 'secret'; namespace: string };
 
@@ -16,9 +16,12 @@ export type EncodedKeyringKeys = Record<string, string>;
 
 type Secret = KubeObject & { data?: Record<string, string> };
 
-export function locateKeyring({ embedded }: Pick<Cluster, 'embedded'>, namespace: string): KeyringLocation {
-  return embedded !== undefined && existsSync(embedded.paths.sealRing)
-    ? { kind: 'file', path: embedded.paths.sealRing }
+export function locateKeyring(
+  { local }: Pick<ClusterConnection, 'local'>,
+  namespace: string,
+): KeyringLocation {
+  return local !== undefined && existsSync(local.paths.sealKeyring)
+    ? { kind: 'file', path: local.paths.sealKeyring }
     : { kind: 'secret', namespace };
 }
 

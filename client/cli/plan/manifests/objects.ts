@@ -4,7 +4,7 @@ import { isObject } from '../../../../api/core/json.js';
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import { KINDS } from '../../../../api/kinds.js';
 import { DR_KINDS } from '../../../../api/plan/kinds.js';
-import type { Kind } from '../resources.js';
+import type { PlanKind } from '../resources.js';
 import type { ManifestObject } from './parse.js';
 import type { SourceFault } from './sources.js';
 
@@ -21,7 +21,7 @@ export interface FileObject {
 
 /** A file object of one of the DR plan kinds. */
 export interface DrObject extends FileObject {
-  kind: Kind;
+  kind: PlanKind;
 }
 
 export const isDrObject = (entry: FileObject): entry is DrObject =>

@@ -1,6 +1,6 @@
 import type { DRPolicy } from '../../../../api/plan/schema/policy.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
-import type { Kind, ObjectOf } from '../resources.js';
+import type { PlanKind, PlanObjects } from '../resources.js';
 import { findLastFinishedExecution } from './last-finished.js';
 import { progressCell } from './run-progress.js';
 import type { Style } from '../../core/render/style.js';
@@ -76,7 +76,7 @@ function problemOf(status: (DRPlan | DRWorkflow)['status']): string {
   return ready === undefined || ready.status === 'True' ? '' : oneLine(`${ready.reason}: ${ready.message}`);
 }
 
-const COLUMNS: { [K in Kind]: Columns<ObjectOf[K]> } = {
+const COLUMNS: { [K in PlanKind]: Columns<PlanObjects[K]> } = {
   DRPlan: plans,
   DRPlanExecution: executions,
   DRWorkflow: workflows,
@@ -84,10 +84,10 @@ const COLUMNS: { [K in Kind]: Columns<ObjectOf[K]> } = {
 };
 
 /** Returns the header and the row formatter for a kind's table, optionally with a leading NAMESPACE column. */
-export function buildKindTable<K extends Kind>(
+export function buildKindTable<K extends PlanKind>(
   kind: K,
   options: { style: Style; now: number; withNamespace: boolean },
-): { header: string[]; rowOf: (object: ObjectOf[K]) => string[] } {
+): { header: string[]; rowOf: (object: PlanObjects[K]) => string[] } {
   const columns = COLUMNS[kind];
   return {
     header: [...(options.withNamespace ? ['NAMESPACE'] : []), ...columns.header],

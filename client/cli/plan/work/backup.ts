@@ -15,7 +15,7 @@ import type { BackupManifest } from '../backup/manifest.js';
 import { createThrottledProgress } from '../backup/progress.js';
 import { describeKeyringLocation, readInstalledKeyring, locateKeyring } from '../backup/keyring.js';
 import { CliError, usageError } from '../../core/cli-error.js';
-import type { Cluster } from '../../core/cluster.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { resolveTemporalTarget } from '../../core/temporal.js';
@@ -82,13 +82,13 @@ async function writeFileAtomically(
 
 async function writeBackup(
   context: CommandContext,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   to: Writable,
   options: BackupOptions & { withSecrets: boolean },
 ): Promise<WrittenArchive> {
   const { terminal, environment } = context;
   const { withSecrets } = options;
-  const { kube, embedded } = cluster;
+  const { kube, local } = cluster;
   const takenAt = new Date(context.now());
   const namespace = await ownNamespace(
     options.systemNamespace ?? (environment.env['DROVER_NAMESPACE'] || undefined),
@@ -126,7 +126,7 @@ async function writeBackup(
       namespaceIds: [...seen.namespaceIds].sort(),
     },
     secrets: withSecrets ? 'included' : 'left out',
-    installation: { namespace: embedded === undefined ? namespace : null },
+    installation: { namespace: local === undefined ? namespace : null },
     definitions,
     live: seen.live,
   });
@@ -134,7 +134,7 @@ async function writeBackup(
 
 async function addKeyring(
   { terminal }: CommandContext,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   { archive, namespace }: { archive: ReturnType<typeof createArchiveWriter>; namespace: string },
 ): Promise<void> {
   const location = locateKeyring(cluster, namespace);
@@ -147,7 +147,7 @@ async function addKeyring(
   );
 }
 
-const notInstalledError = ({ context, kube }: Cluster): CliError =>
+const notInstalledError = ({ context, kube }: ClusterConnection): CliError =>
   new CliError(`context ${context} (${kube.server}) has no Drover CRDs: there is nothing to back up`, {
     hints: ['check that this is the right cluster'],
   });

@@ -5,7 +5,7 @@ import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { requestCancel } from '../../../shared/executions.js';
 import { CliError } from '../../core/cli-error.js';
-import type { Cluster } from '../../core/cluster.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -137,7 +137,7 @@ async function awaitTermination(
 
 async function sendCancelSignal(
   context: CommandContext,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   execution: DRPlanExecution,
   options: CancelOptions,
 ): Promise<void> {

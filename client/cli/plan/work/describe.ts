@@ -6,22 +6,22 @@ import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/t
 import type { KubeClient } from '../../../../kube/client.js';
 import { findOtherKind } from '../other-kinds.js';
 import { describeGenericObject, getObjectOfKind } from '../../core/any-kind.js';
-import type { Cluster } from '../../core/cluster.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { asList, printValue, withoutManagedFields } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { type DescribeOptions, describeExecution } from '../render/describe-execution.js';
 import { describePlan, describeWorkflow } from '../render/describe-plan.js';
-import { keyFor, KINDS, buildNotFoundError } from '../resources.js';
-import type { Kind, ObjectOf } from '../resources.js';
+import { keyFor, PLAN_KINDS, buildNotFoundError } from '../resources.js';
+import type { PlanKind, PlanObjects } from '../resources.js';
 import { describePolicy } from '../render/describe-policy.js';
 import { openTemporal, workflowIdOf } from '../temporal.js';
 import { resolveTemporalTarget } from '../../core/temporal.js';
 import { parseNameArgument } from '../name-argument.js';
 
 /** The kinds that a bare name can refer to. Policies are excluded, because not every user can read them. */
-const DEFAULT_KINDS: readonly Kind[] = ['DRPlanExecution', 'DRPlan', 'DRWorkflow'];
+const DEFAULT_KINDS: readonly PlanKind[] = ['DRPlanExecution', 'DRPlan', 'DRWorkflow'];
 
 /** Describes the objects that match a name. */
 export async function runDescribeCommand(
@@ -32,12 +32,12 @@ export async function runDescribeCommand(
   const other = text.includes('/') ? await findOtherKind(text.split('/', 1)[0] ?? '') : undefined;
   if (other !== undefined)
     return describeOther(context, other, { name: text.slice(text.indexOf('/') + 1), format });
-  const { kind, name } = parseNameArgument(text, KINDS);
+  const { kind, name } = parseNameArgument(text, PLAN_KINDS);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
   const kinds = kind === undefined ? DEFAULT_KINDS : [kind];
   const objects = (
-    await Promise.all(kinds.map((each) => kube.get<ObjectOf[Kind]>(keyFor(each, namespace, name))))
+    await Promise.all(kinds.map((each) => kube.get<PlanObjects[PlanKind]>(keyFor(each, namespace, name))))
   ).filter((object) => object !== undefined);
   if (objects.length === 0)
     throw await buildNotFoundError(kube, kinds, { namespace, name, formatCommand: context.formatCommand });
@@ -73,18 +73,18 @@ async function describeOther(
 
 async function describeObject(
   context: CommandContext,
-  cluster: Cluster,
-  object: ObjectOf[Kind],
+  cluster: ClusterConnection,
+  object: PlanObjects[PlanKind],
 ): Promise<string[]> {
   const options: DescribeOptions = {
     style: context.terminal.outStyle,
     now: context.now(),
     width: context.terminal.width,
   };
-  switch (object.kind as Kind) {
+  switch (object.kind as PlanKind) {
     case 'DRPlanExecution': {
       const execution = object as DRPlanExecution;
-      const temporalUi = cluster.embedded?.endpoints.temporalUi ?? undefined;
+      const temporalUi = cluster.local?.endpoints.temporalUi ?? undefined;
       const temporalState = await describeTemporalState(context, cluster, execution);
       return describeExecution(execution, {
         ...options,
@@ -128,7 +128,7 @@ async function workflowLookup(
 /** For an active run, describes its state in Temporal and whether a worker is processing it. */
 async function describeTemporalState(
   context: CommandContext,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   execution: DRPlanExecution,
 ): Promise<string | undefined> {
   const { status } = execution;

@@ -10,8 +10,8 @@ import type { OutputFormat } from '../../core/output-format.js';
 import { buildKindTable } from '../render/rows.js';
 import { columnWidths, renderTextTable } from '../../core/render/table.js';
 import { truncateToWidth } from '../../core/render/text.js';
-import { collectObjects, isNamespaced, parsePlanKind, KINDS, getPluralKindName } from '../resources.js';
-import type { Kind, ObjectOf } from '../resources.js';
+import { collectObjects, isNamespaced, parsePlanKind, PLAN_KINDS, getPluralKindName } from '../resources.js';
+import type { PlanKind, PlanObjects } from '../resources.js';
 
 /** Options of `drover get`. */
 export interface GetOptions {
@@ -92,7 +92,7 @@ async function getOther(context: CommandContext, kind: KindDescriptor, options: 
   return EXIT.ok;
 }
 
-async function resolveKinds(word: string | undefined, options: GetOptions): Promise<Kind[]> {
+async function resolveKinds(word: string | undefined, options: GetOptions): Promise<PlanKind[]> {
   if (word === undefined) {
     return options.plan === undefined ? ['DRPlan', 'DRPlanExecution', 'DRWorkflow'] : ['DRPlanExecution'];
   }
@@ -100,7 +100,7 @@ async function resolveKinds(word: string | undefined, options: GetOptions): Prom
   if (kind === undefined) {
     const others = await loadOtherKinds();
     throw usageError(
-      `unknown kind "${word}"; expected one of ${[...KINDS.map(getPluralKindName), ...others.map(({ words }) => words)].join(', ')}`,
+      `unknown kind "${word}"; expected one of ${[...PLAN_KINDS.map(getPluralKindName), ...others.map(({ words }) => words)].join(', ')}`,
       'to show a single object: describe NAME',
     );
   }
@@ -116,9 +116,9 @@ async function resolveKinds(word: string | undefined, options: GetOptions): Prom
  */
 async function listSorted<Shown>(
   kube: KubeClient,
-  kind: Kind,
+  kind: PlanKind,
   { namespace, plan }: { namespace: string | undefined; plan: string | undefined },
-  show: (object: ObjectOf[Kind]) => Shown,
+  show: (object: PlanObjects[PlanKind]) => Shown,
 ): Promise<Shown[]> {
   const all = await collectObjects(kube, kind, {
     namespace,
@@ -131,10 +131,11 @@ async function listSorted<Shown>(
   return all.map(({ shown }) => shown);
 }
 
-const namespacedName = ({ metadata }: ObjectOf[Kind]): string =>
+const namespacedName = ({ metadata }: PlanObjects[PlanKind]): string =>
   `${metadata.namespace ?? ''}/${metadata.name}`;
 
-const created = ({ metadata }: ObjectOf[Kind]): number => Date.parse(metadata.creationTimestamp ?? '') || 0;
+const created = ({ metadata }: PlanObjects[PlanKind]): number =>
+  Date.parse(metadata.creationTimestamp ?? '') || 0;
 
 /** Truncates the last column, MESSAGE, so that each row fits on one terminal line. */
 function fitToWidth(header: string[], rows: string[][], width: number | undefined): [string[], string[][]] {

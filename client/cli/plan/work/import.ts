@@ -2,7 +2,7 @@ import { PLURALS, type Kind } from '../../../../api/core/group.js';
 import { parseDuration } from '../../../../api/core/duration.js';
 import { checkName } from '../../../../api/plan/validate/names.js';
 import { usageError } from '../../core/cli-error.js';
-import type { Cluster } from '../../core/cluster.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { type ImportedObject, importObjects } from '../import/convert.js';
@@ -122,7 +122,7 @@ function validateOptions(paths: readonly string[], options: ImportOptions): void
 
 /** Serializes the cluster's objects as source texts, so they are parsed like files. */
 async function readCluster(
-  { kube, namespace, context: name }: Cluster,
+  { kube, namespace, context: name }: ClusterConnection,
   allNamespaces: boolean,
 ): Promise<{ texts: SourceText[]; faults: []; namespace: string }> {
   const lists = await Promise.all(

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
-import type { Cluster } from '../../core/cluster.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { onInterrupt } from '../../core/interrupt.js';
@@ -76,7 +76,7 @@ interface Sources {
 }
 
 /** Combines all log sources. A source that fails is reported once and skipped, because the others are still useful. */
-function createSources(context: CommandContext, cluster: Cluster): Sources {
+function createSources(context: CommandContext, cluster: ClusterConnection): Sources {
   const failedSources = new Set<string>();
   let temporal: Promise<TemporalAccess> | undefined;
   let reader: HistoryReader | undefined;
@@ -120,9 +120,7 @@ function createSources(context: CommandContext, cluster: Cluster): Sources {
         readOrSkip('Events', () => readExecutionEvents(cluster.kube, execution)),
         readOrSkip('Temporal', () => history(execution)),
         readOrSkip('log files', () =>
-          cluster.embedded === undefined
-            ? Promise.resolve([])
-            : readLogFiles(cluster.embedded.paths.logs, markers),
+          cluster.local === undefined ? Promise.resolve([]) : readLogFiles(cluster.local.paths.logs, markers),
         ),
       ]);
       return groups.flat();

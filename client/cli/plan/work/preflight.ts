@@ -1,6 +1,6 @@
 import { stringify } from 'yaml';
 import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
-import type { ActionPreflight, Finding } from '../../../../activities/plan/preflight/preflight.js';
+import type { ActionPreflight, PreflightFinding } from '../../../../activities/plan/preflight/preflight.js';
 import { CliError } from '../../core/cli-error.js';
 import { type CommandContext, temporalAddress } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -89,7 +89,7 @@ async function readPlanFiles(
 
 const withoutWrites = ({ writes: _, ...action }: ActionPreflight): Omit<ActionPreflight, 'writes'> => action;
 
-const LEVEL_LABELS: Record<Finding['level'], string> = {
+const LEVEL_LABELS: Record<PreflightFinding['level'], string> = {
   ok: 'ok',
   warning: 'warning',
   problem: 'problem',

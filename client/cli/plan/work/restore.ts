@@ -22,7 +22,7 @@ import type { EncodedKeyringKeys } from '../backup/keyring.js';
 import { compareArchiveWithCluster } from '../backup/target.js';
 import type { ArchiveComparison } from '../backup/target.js';
 import { CliError } from '../../core/cli-error.js';
-import type { Cluster } from '../../core/cluster.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -43,7 +43,7 @@ export interface RestoreOptions {
 /** State shared by the steps of a restore. */
 interface RestoreSession {
   context: CommandContext;
-  cluster: Cluster;
+  cluster: ClusterConnection;
   archive: Archive;
   found: ArchiveComparison;
   /** Namespaces to create first: those of the objects, and the installation namespace for the seal keys. */

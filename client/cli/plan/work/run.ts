@@ -3,7 +3,7 @@ import type { Mode } from '../../../../api/plan/order/hooks.js';
 import type { DRPlan, DRWorkflow, Parameter } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { CliError } from '../../core/cli-error.js';
-import type { Cluster } from '../../core/cluster.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 import { confirmAction } from '../../core/confirm.js';
 import { type CommandContext, quoteShellWord, temporalAddress } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -85,7 +85,7 @@ export async function executePlanCommand(
 /** Runs the preflight check, and stops before anything is created if the plan would fail. */
 async function runPreflightCheck(
   context: CommandContext,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   plan: DRPlan,
   params: readonly Parameter[],
   { runMode }: RunOptions,

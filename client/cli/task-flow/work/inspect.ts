@@ -4,7 +4,7 @@ import { parseEpochAnnotation } from '../../../../api/core/epoch-annotation.js';
 import type { FlowObject } from '../../../../api/task-flow/kind.js';
 import { STATE_QUERY } from '../../../../workflows/task-flow/contract.js';
 import type { FlowReport } from '../../../../workflows/task-flow/contract.js';
-import type { Cluster } from '../../core/cluster.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import type { OutputFormat } from '../../core/output-format.js';
@@ -68,7 +68,7 @@ export async function describeFlowObject(context: CommandContext, target: string
   terminal.out(
     describeFlow(report ?? object.status ?? {}, {
       target,
-      say: formatCommand,
+      formatCommand,
       style: terminal.outStyle,
       now: cluster.kube.now(),
     }).join('\n'),
@@ -78,7 +78,7 @@ export async function describeFlowObject(context: CommandContext, target: string
 
 async function queryWorkflow(
   context: CommandContext,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   { metadata }: FlowObject,
 ): Promise<FlowReport | undefined> {
   const recorded = parseEpochAnnotation(metadata);

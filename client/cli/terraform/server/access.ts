@@ -4,7 +4,7 @@ import { errorMessage } from '../../../../api/core/errors.js';
 import { SERVER_AUDIENCE } from '../../../../api/terraform/run-pin.js';
 import { KubeError } from '../../../../kube/error.js';
 import { CliError } from '../../core/cli-error.js';
-import type { Cluster } from '../../core/cluster.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 
 /** Options shared by all commands that call the server. */
@@ -51,7 +51,7 @@ interface ConfigMap {
  */
 export async function resolveServerAccess(
   context: CommandContext,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   options: ServerOptions,
 ): Promise<ServerAccess> {
   const [endpoint, token] = await Promise.all([
@@ -63,14 +63,14 @@ export async function resolveServerAccess(
 
 async function resolveEndpoint(
   { environment }: CommandContext,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   options: ServerOptions,
 ): Promise<{ url: string; ca?: string }> {
   const ca = options.serverCa === undefined ? {} : { ca: await readText(options.serverCa, '--server-ca') };
   const explicitUrl = options.server ?? (environment.env.DROVER_IAC_SERVER_URL || undefined);
   if (explicitUrl !== undefined) return { url: explicitUrl, ...ca };
-  if (cluster.embedded !== undefined) {
-    const url = cluster.embedded.endpoints.server ?? undefined;
+  if (cluster.local !== undefined) {
+    const url = cluster.local.endpoints.server ?? undefined;
     if (url !== undefined) return { url };
     throw new CliError('drover-server is not running in this data dir', {
       hints: ['start it with "drover up", which does not restart running components'],
@@ -98,7 +98,7 @@ async function resolveEndpoint(
  */
 async function resolveToken(
   { environment, program }: CommandContext,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   options: ServerOptions,
 ): Promise<Pick<ServerAccess, 'token' | 'expiresAt' | 'identity'>> {
   if (options.tokenFile !== undefined) {
@@ -108,7 +108,7 @@ async function resolveToken(
   const account =
     options.account ??
     (environment.env.DROVER_TF_ACCOUNT || undefined) ??
-    ((cluster.embedded?.endpoints.server ?? null) === null ? undefined : LOCAL_ACCOUNT);
+    ((cluster.local?.endpoints.server ?? null) === null ? undefined : LOCAL_ACCOUNT);
   if (account === undefined) {
     throw new CliError('drover-server requires a token issued specifically for it', {
       hints: [
@@ -123,7 +123,7 @@ async function resolveToken(
 }
 
 async function requestAccountToken(
-  { kube }: Cluster,
+  { kube }: ClusterConnection,
   { namespace, name }: { namespace: string; name: string },
 ): Promise<Pick<ServerAccess, 'token' | 'expiresAt' | 'identity'>> {
   const response = await kube

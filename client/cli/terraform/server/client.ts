@@ -53,9 +53,7 @@ export function createTfServerClient({ url, ca, token, identity }: ServerAccess)
             hints:
               result.status >= 500
                 ? ['run the command again to retry; see the drover-server log for details']
-                : [
-                    `the request used ${identity}; see "People" under "Operating drover-server" in the Drover manual`,
-                  ],
+                : [`the request used ${identity}; see "Operate drover-server" in the Drover manual`],
           },
         );
       return result;

@@ -2,7 +2,7 @@ import { FIELD_MANAGER } from '../../../../api/core/group.js';
 import { TERRAFORM_GROUP } from '../../../../api/terraform/kind-names.js';
 import type { SlotView } from '../../../../api/terraform/run-pin.js';
 import { CliError } from '../../core/cli-error.js';
-import type { Cluster } from '../../core/cluster.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -108,7 +108,11 @@ function resolveSourceUid(
 }
 
 /** Records who adopted the state and unblocks waiting runs immediately instead of at the workspace's next reconcile. */
-async function recordAdoption({ kube, namespace }: Cluster, name: string, from: string): Promise<void> {
+async function recordAdoption(
+  { kube, namespace }: ClusterConnection,
+  name: string,
+  from: string,
+): Promise<void> {
   await kube.patch(
     tfKey('Workspace', namespace, name),
     { metadata: { annotations: { [`${TERRAFORM_GROUP}/resolve`]: `adopted the state of ${from}` } } },

@@ -3,7 +3,7 @@ import type { TerraformRun, TerraformRunSpec } from '../../../../api/terraform/s
 import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { usageError } from '../../core/cli-error.js';
-import type { Cluster } from '../../core/cluster.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -99,7 +99,7 @@ async function buildRunSpec(
 }
 
 function buildConfirmation(
-  { kube, context, namespace }: Cluster,
+  { kube, context, namespace }: ClusterConnection,
   workspace: Workspace,
   { name, spec }: { name: string; spec: TerraformRunSpec },
 ): Parameters<typeof confirmAction>[1] {

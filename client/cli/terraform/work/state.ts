@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { CliError } from '../../core/cli-error.js';
-import type { Cluster } from '../../core/cluster.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -29,7 +29,7 @@ export interface StateOptions extends ServerOptions {
 
 interface StateCommandContext {
   context: CommandContext;
-  cluster: Cluster;
+  cluster: ClusterConnection;
   access: ServerAccess;
   name: string;
   states: WorkspaceStateClient;

@@ -1,17 +1,17 @@
 /** OBCluster and the kinds that make up a cluster. */
 import { defineKind, z } from 'drover/operator';
-import { API, column, passthroughObject, quantity, nameValueSchema, text } from './shared.js';
+import { API, column, passthroughObject, quantity, nameValueSchema, textField } from './shared.js';
 
 const resource = z
   .object({ cpu: quantity('CPU.').optional(), memory: quantity('Memory.') })
   .describe('Compute resources of the container.');
 const volume = z.object({
-  storageClass: text('Storage class. Changing it replaces the servers one at a time.').optional(),
+  storageClass: textField('Storage class. Changing it replaces the servers one at a time.').optional(),
   size: quantity('Size of the volume.'),
 });
 const template = z
   .object({
-    image: text('The OceanBase container image.'),
+    image: textField('The OceanBase container image.'),
     resource,
     storage: z
       .object({
@@ -24,12 +24,12 @@ const template = z
   })
   .describe('Template for each server.');
 const monitor = z
-  .object({ image: text("The agent's container image."), resource })
+  .object({ image: textField("The agent's container image."), resource })
   .describe('A monitoring sidecar for each new server.')
   .optional();
 
 const identity = {
-  clusterName: text('The name of the cluster in the database; also the prefix of child object names.'),
+  clusterName: textField('The name of the cluster in the database; also the prefix of child object names.'),
   clusterId: z.int().min(0).default(0).describe('Numeric ID of the cluster.'),
 };
 const podOptions = {
@@ -37,17 +37,17 @@ const podOptions = {
     .object({ volume: passthroughObject('A Pod volume.') })
     .describe('Backup volume, mounted in each new server.')
     .optional(),
-  serviceAccount: text('The ServiceAccount of the Pods.').default('default'),
+  serviceAccount: textField('The ServiceAccount of the Pods.').default('default'),
 };
 const placement = {
-  zone: text('The name of the zone.'),
+  zone: textField('The name of the zone.'),
   nodeSelector: z.record(z.string(), z.string()).describe('Node selector, as in a Pod spec.').optional(),
   affinity: passthroughObject('Affinity, as in a Pod spec.').optional(),
   tolerations: z
     .array(passthroughObject('A toleration.'))
     .describe('Tolerations, as in a Pod spec.')
     .optional(),
-  k8sCluster: text('Not supported.').optional(),
+  k8sCluster: textField('Not supported.').optional(),
 };
 const topology = z
   .object({
@@ -57,7 +57,7 @@ const topology = z
     monitor,
   })
   .describe('A zone.');
-const image = text('The image that is running.').default('');
+const image = textField('The image that is running.').default('');
 const clusterName = column('ClusterName', '.spec.clusterName');
 
 export type ServerTemplate = z.infer<typeof template>;
@@ -75,18 +75,18 @@ export const OBCluster = defineKind({
     topology: z.array(topology).min(1).describe("The cluster's zones."),
     userSecrets: z
       .object({
-        root: text('Secret for root; you must create it.'),
-        proxyro: text('Secret for proxyro; created if missing.').optional(),
-        monitor: text('Secret for monitor; created if missing.').optional(),
-        operator: text('Secret for operator; created if missing.').optional(),
+        root: textField('Secret for root; you must create it.'),
+        proxyro: textField('Secret for proxyro; created if missing.').optional(),
+        monitor: textField('Secret for monitor; created if missing.').optional(),
+        operator: textField('Secret for operator; created if missing.').optional(),
       })
       .describe('Names of Secrets with the key `password`, by user.'),
-    scenario: text('Accepted but ignored.').default('htap'),
+    scenario: textField('Accepted but ignored.').default('htap'),
   }),
   status: z.object({
     image,
     obzones: z
-      .array(z.object({ zone: text('Name of the OBZone.'), status: text('Status of the OBZone.') }))
+      .array(z.object({ zone: textField('Name of the OBZone.'), status: textField('Status of the OBZone.') }))
       .default([])
       .describe("The cluster's zones."),
     parameters: z.array(nameValueSchema).default([]).describe('The parameters that have an OBParameter.'),
@@ -119,7 +119,9 @@ export const OBZone = defineKind({
   status: z.object({
     image,
     observers: z
-      .array(z.object({ server: text('Address of the server.'), status: text('Status of the server.') }))
+      .array(
+        z.object({ server: textField('Address of the server.'), status: textField('Status of the server.') }),
+      )
       .default([])
       .describe("The zone's servers."),
   }),
@@ -149,13 +151,13 @@ export const OBServer = defineKind({
   }),
   status: z.object({
     image,
-    podPhase: text("Phase of the server's Pod.").default(''),
+    podPhase: textField("Phase of the server's Pod.").default(''),
     ready: z.boolean().default(false).describe("Whether the server's Pod is ready."),
-    podIp: text('Last known IP address of the Pod.').default(''),
-    serviceIp: text("IP address of the server's Service, if it has one.").optional(),
-    nodeIp: text('IP address of the node.').default(''),
-    nodeName: text('Name of the node.').optional(),
-    obStatus: text('Status of the server as reported by the database.').optional(),
+    podIp: textField('Last known IP address of the Pod.').default(''),
+    serviceIp: textField("IP address of the server's Service, if it has one.").optional(),
+    nodeIp: textField('IP address of the node.').default(''),
+    nodeName: textField('Name of the node.').optional(),
+    obStatus: textField('Status of the server as reported by the database.').optional(),
   }),
   statuses: [
     'new',
@@ -176,13 +178,13 @@ export const OBParameter = defineKind({
   description: 'A database parameter that is kept at a given value. Created by its OBCluster.',
   spec: z.object({
     ...identity,
-    tenantName: text('Not supported.').optional(),
+    tenantName: textField('Not supported.').optional(),
     tenantId: z.int().describe('Not supported.').optional(),
     parameter: nameValueSchema.describe('The parameter and its desired value.'),
   }),
   status: z.object({
     parameter: z
-      .array(nameValueSchema.extend({ zone: text('The zone.'), server: text('The server.') }))
+      .array(nameValueSchema.extend({ zone: textField('The zone.'), server: textField('The server.') }))
       .default([])
       .describe("The parameter's value on each server."),
   }),

@@ -7,7 +7,7 @@ export const API = { group: 'oceanbase.oceanbase.com', version: 'v1alpha1' };
 const OPEN = { 'x-kubernetes-preserve-unknown-fields': true };
 const QUANTITY = /^(\d+(?:\.\d+)?)(m|[kMGTP]|[KMGTP]i)?$/;
 
-export const text = (description: string): z.ZodString => z.string().describe(description);
+export const textField = (description: string): z.ZodString => z.string().describe(description);
 
 /** An object that is passed through unchanged. */
 export const passthroughObject = (description: string): z.ZodType<Record<string, unknown>> =>
@@ -31,8 +31,8 @@ export function quantityToNumber(value: number | string = 0): number {
 }
 
 export const nameValueSchema = z.object({
-  name: text('Name of the setting.'),
-  value: text('Value of the setting.'),
+  name: textField('Name of the setting.'),
+  value: textField('Value of the setting.'),
 });
 
 export const column = (name: string, jsonPath: string): NonNullable<Kind['columns']>[number] => ({

@@ -1,6 +1,6 @@
 /** Tenants and tenant operations. */
 import { defineKind, z } from 'drover/operator';
-import { API, column, passthroughObject, quantity, nameValueSchema, text } from './shared.js';
+import { API, column, passthroughObject, quantity, nameValueSchema, textField } from './shared.js';
 
 const count = (description: string): z.ZodInt => z.int().describe(description);
 
@@ -17,15 +17,15 @@ const unit = z
   .describe('The size of a unit.');
 const replicaType = z
   .object({
-    name: text('Full or Readonly.'),
+    name: textField('Full or Readonly.'),
     replica: count('Number of replicas.'),
     isActive: z.boolean().describe('Whether the zone holds a replica.'),
   })
   .describe('The replica in the zone.');
 const credentials = z
   .object({
-    root: text('Secret for root.').optional(),
-    standbyRo: text('Secret for the user that standbys use to read the log.').optional(),
+    root: textField('Secret for root.').optional(),
+    standbyRo: textField('Secret for the user that standbys use to read the log.').optional(),
   })
   .describe('Names of Secrets with the key `password`.')
   .optional();
@@ -35,20 +35,20 @@ export const OBTenant = defineKind({
   kind: 'OBTenant',
   description: 'A tenant of a cluster: a primary, or the standby of another tenant.',
   spec: z.object({
-    obcluster: text('The OBCluster, in the same namespace.'),
-    tenantName: text("The tenant's name in the database.").regex(
+    obcluster: textField('The OBCluster, in the same namespace.'),
+    tenantName: textField("The tenant's name in the database.").regex(
       /^[_a-zA-Z][_a-zA-Z0-9]{0,127}$/,
       'must consist of letters, digits and "_", and must not start with a digit',
     ),
     unitNum: count('Number of units in each zone.').min(1),
     forceDelete: z.boolean().default(false).describe('Drop the tenant without using the recycle bin.'),
-    charset: text("The tenant's character set.").default('utf8mb4'),
-    collate: text("The tenant's collation; applies only at creation.").optional(),
-    connectWhiteList: text('Client addresses that are allowed to connect.').default('%'),
+    charset: textField("The tenant's character set.").default('utf8mb4'),
+    collate: textField("The tenant's collation; applies only at creation.").optional(),
+    connectWhiteList: textField('Client addresses that are allowed to connect.').default('%'),
     pools: z
       .array(
         z.object({
-          zone: text('The zone.'),
+          zone: textField('The zone.'),
           priority: count('Leaders are placed in the zones with the highest priority.').default(1),
           type: replicaType.optional(),
           resource: unit,
@@ -56,18 +56,18 @@ export const OBTenant = defineKind({
       )
       .min(1)
       .describe("The tenant's resource pools, by zone."),
-    tenantRole: text(
+    tenantRole: textField(
       'PRIMARY or STANDBY; applies only at creation. The status shows the current role.',
     ).default('PRIMARY'),
     source: z
       .object({
-        tenant: text('The OBTenant of the primary.').optional(),
+        tenant: textField('The OBTenant of the primary.').optional(),
         restore: passthroughObject('Not supported.').optional(),
       })
       .describe('Where a standby gets its data.')
       .optional(),
     credentials,
-    scenario: text('Accepted but ignored.').optional(),
+    scenario: textField('Accepted but ignored.').optional(),
     parameters: z.array(nameValueSchema).describe('Not supported.').optional(),
     variables: z.array(nameValueSchema).describe('Not supported.').optional(),
   }),
@@ -75,7 +75,7 @@ export const OBTenant = defineKind({
     resourcePool: z
       .array(
         z.object({
-          zoneList: text('The zone.'),
+          zoneList: textField('The zone.'),
           unitNum: count('Number of units.'),
           unitConfig: unit,
           type: replicaType,
@@ -87,15 +87,15 @@ export const OBTenant = defineKind({
     tenantRecordInfo: z
       .object({
         tenantID: count('Numeric ID of the tenant.'),
-        primaryZone: text("Zones that hold the tenant's leaders."),
-        locality: text("Placement of the tenant's replicas."),
-        poolList: text("The tenant's resource pools."),
-        connectWhiteList: text('Client addresses that are allowed to connect.').optional(),
-        charset: text("The tenant's character set.").optional(),
+        primaryZone: textField("Zones that hold the tenant's leaders."),
+        locality: textField("Placement of the tenant's replicas."),
+        poolList: textField("The tenant's resource pools."),
+        connectWhiteList: textField('Client addresses that are allowed to connect.').optional(),
+        charset: textField("The tenant's character set.").optional(),
       })
       .describe('The tenant as reported by the database.')
       .optional(),
-    tenantRole: text("The tenant's current role in the database.").optional(),
+    tenantRole: textField("The tenant's current role in the database.").optional(),
     credentials,
   }),
   statuses: [
@@ -127,20 +127,23 @@ export const OBTenantOperation = defineKind({
   kind: 'OBTenantOperation',
   description: 'A one-time operation on tenants in the same namespace.',
   spec: z.object({
-    type: text('SWITCHOVER, FAILOVER or CHANGE_PASSWORD.'),
+    type: textField('SWITCHOVER, FAILOVER or CHANGE_PASSWORD.'),
     switchover: z
       .object({
-        primaryTenant: text('The OBTenant to demote.'),
-        standbyTenant: text('The OBTenant to promote.'),
+        primaryTenant: textField('The OBTenant to demote.'),
+        standbyTenant: textField('The OBTenant to promote.'),
       })
       .describe('For SWITCHOVER.')
       .optional(),
     failover: z
-      .object({ standbyTenant: text('The OBTenant to activate.') })
+      .object({ standbyTenant: textField('The OBTenant to activate.') })
       .describe('For FAILOVER.')
       .optional(),
     changePwd: z
-      .object({ tenant: text('The OBTenant.'), secretRef: text('The Secret with the new password.') })
+      .object({
+        tenant: textField('The OBTenant.'),
+        secretRef: textField('The Secret with the new password.'),
+      })
       .describe('For CHANGE_PASSWORD.')
       .optional(),
     force: z.boolean().describe('Fail over even if the primary is alive.').optional(),

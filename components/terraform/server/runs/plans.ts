@@ -11,7 +11,7 @@ import type {
 import { planDigest } from '../../../../api/terraform/plan-digest.js';
 import type { PlanFacts } from '../../../../api/terraform/plan-facts.js';
 import type { RunPin, RunSnapshot } from '../../../../api/terraform/run-pin.js';
-import type { ArtefactRow, OperationRow } from '../../store/rows.js';
+import type { ArtifactRow, OperationRow } from '../../store/rows.js';
 import type { StateStore } from '../../store/state-store.js';
 import { RequestRefused } from '../http/refusal.js';
 
@@ -42,7 +42,7 @@ export async function findRunArtefact(
   { runs }: StateStore,
   run: string,
   name: string,
-): Promise<ArtefactRow | undefined> {
+): Promise<ArtifactRow | undefined> {
   return (await runs.artefacts(run)).find((row) => row.name === name);
 }
 

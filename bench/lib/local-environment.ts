@@ -23,7 +23,7 @@ import { createReplicas } from './replicas.js';
 import { connectTemporal } from './system.js';
 import type { LocalEnvironmentControl, System } from './system.js';
 
-export interface EmbeddedOptions {
+export interface LocalEnvironmentOptions {
   /** If absent, a temporary directory is used and deleted afterwards. */
   dataDir?: string;
   /** Stores data on disk, with fsync. */
@@ -47,7 +47,7 @@ const DROVER_ONLY_PROCESSES: ReadonlySet<string> = new Set<ProcessName>([
 ]);
 
 /** Starts a local environment, or uses the one that is running in the data directory. */
-export async function openEmbedded(options: EmbeddedOptions): Promise<System> {
+export async function openLocalEnvironment(options: LocalEnvironmentOptions): Promise<System> {
   const { controller, progress } = options;
   const dataDir = options.dataDir ?? (await mkdtemp(join(tmpdir(), 'drover-bench-')));
   const paths = dataPaths(dataDir);
@@ -85,7 +85,7 @@ export async function openEmbedded(options: EmbeddedOptions): Promise<System> {
 
 /** @param running the state of the running environment, if there is one */
 function buildUpOptions(
-  options: EmbeddedOptions,
+  options: LocalEnvironmentOptions,
   dataDir: string,
   running: LocalState | undefined,
 ): UpOptions {
@@ -109,7 +109,7 @@ function buildUpOptions(
 
 function buildCommand(
   component: 'crd-bridge' | 'worker' | 'drover-server',
-  { profile, env }: EmbeddedOptions,
+  { profile, env }: LocalEnvironmentOptions,
 ): ChildCommand {
   const main = join(packageRoot(), 'dist', 'programs', `${component}.js`);
   if (!existsSync(main)) throw new Error(`${main} does not exist; run "npm run build"`);
@@ -171,7 +171,7 @@ function createProcessControl(
 }
 
 /** Stops and deletes a temporary environment. One in a data directory that the user specified keeps running. */
-async function cleanUp(options: EmbeddedOptions, dataDir: string): Promise<void> {
+async function cleanUp(options: LocalEnvironmentOptions, dataDir: string): Promise<void> {
   const { progress } = options;
   if (options.dataDir !== undefined) {
     progress.print(`left running: ${dataDir} (stop it with "drover down --data-dir ${dataDir}")`);

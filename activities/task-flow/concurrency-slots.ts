@@ -5,12 +5,12 @@ const MAX_CALLS = 8;
  * A lane is a group of objects that share a concurrency limit. It keeps the objects of one slow peer from using up a
  * worker.
  */
-export interface Lanes {
+export interface ConcurrencySlots {
   /** Runs `work`, or returns undefined immediately if the lane is full. */
   run<T>(lane: string, work: () => Promise<T>): Promise<T | undefined>;
 }
 
-export function createLanes(): Lanes {
+export function createConcurrencySlots(): ConcurrencySlots {
   const lanes = new Map<string, { calls: number }>();
   return {
     async run(name, work) {

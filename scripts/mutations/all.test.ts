@@ -1,0 +1,23 @@
+/** The mutation check runs only at night. These tests notice at once when a change leaves a mutation stale. */
+import { existsSync, readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { MUTATIONS } from './all.js';
+
+describe.each(MUTATIONS)('mutation $name', ({ edits, guards }) => {
+  it('matches its source exactly once', () => {
+    for (const { file, from } of edits) expect(readFileSync(file, 'utf8').split(from), file).toHaveLength(2);
+  });
+
+  // Vitest also fails when it finds no test, which would count as detecting the mutation.
+  it('names tests that exist', () => {
+    expect(guards).not.toEqual([]);
+    for (const guard of guards) {
+      if (!('files' in guard)) continue;
+      expect(guard.files.filter((file) => !existsSync(file))).toEqual([]);
+      if ('titled' in guard && guard.titled !== undefined)
+        expect(guard.files.map((file) => readFileSync(file, 'utf8')).join('\n')).toMatch(
+          new RegExp(guard.titled),
+        );
+    }
+  });
+});
