@@ -25,15 +25,15 @@ spec:
         - name: Endpoint
           type: string
           jsonPath: .spec.endpointUrl
-          description: Where it is called
+          description: URL of the service
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
-          description: Whether it is used
+          description: Whether the object is ready for use
         - name: Reason
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
-          description: Why
+          description: Reason of the Ready condition
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -41,12 +41,12 @@ spec:
         - name: Message
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].message
-          description: What was found
+          description: Message of the Ready condition
           priority: 1
       schema:
         openAPIV3Schema:
           type: object
-          description: A service that looks at runs and may stop them.
+          description: An external service that checks runs and can block them.
           required:
             - spec
           properties:
@@ -59,23 +59,23 @@ spec:
             metadata:
               type: object
             spec:
-              description: A service that looks at runs and may stop them.
+              description: An external service that checks runs and can block them.
               type: object
               properties:
                 description:
-                  description: What the task looks for.
+                  description: Description of what the task checks.
                   maxLength: 1000
                   type: string
                 endpointUrl:
-                  description: Where it is called.
+                  description: URL that receives the task's requests.
                   pattern: ^https?:\/\/[^\s/@]+(\/\S*)?$
                   maxLength: 2048
                   type: string
                 enabled:
-                  description: Whether it is called (default true).
+                  description: Whether the task is called (default true).
                   type: boolean
                 hmacKeySecretRef:
-                  description: "Key that requests are signed with. Absent: they are not signed."
+                  description: Secret key used to sign requests. If omitted, they are not signed.
                   type: object
                   properties:
                     name:
@@ -84,7 +84,7 @@ spec:
                       maxLength: 253
                       type: string
                     key:
-                      description: Key in it.
+                      description: Key within the object.
                       minLength: 1
                       maxLength: 253
                       type: string
@@ -92,27 +92,27 @@ spec:
                     - name
                     - key
                 serviceAccountName:
-                  description: Account that reads the key.
+                  description: Service account that reads the signing key.
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                   maxLength: 253
                   type: string
                 timeoutSeconds:
-                  description: Seconds without a sign of life after which it counts as timed out (default 600).
+                  description: Seconds without a callback after which the task times out (default 600).
                   type: integer
                   format: int32
                   minimum: 60
                   maximum: 600
                 maxRunSeconds:
-                  description: Seconds that it may take in all (default 3600).
+                  description: Maximum total duration of the task, in seconds (default 3600).
                   type: integer
                   format: int32
                   minimum: 60
                   maximum: 3600
                 isGlobal:
-                  description: Whether it is called for all workspaces of its namespace; in the global namespace, for all (default false).
+                  description: Whether the task applies to all workspaces in its namespace or, in the global namespace, to all workspaces (default false).
                   type: boolean
                 globalStages:
-                  description: When it is called as a global task (default post_plan).
+                  description: Stages at which a global task is called (default post_plan).
                   minItems: 1
                   maxItems: 4
                   type: array
@@ -124,22 +124,22 @@ spec:
                       - post_apply
                     type: string
                 globalEnforcementLevel:
-                  description: What its result decides as a global task (default advisory).
+                  description: Enforcement level of a global task (default advisory).
                   enum:
                     - advisory
                     - mandatory
                   type: string
                 overridable:
-                  description: Whether a person may let a run go on although it did not pass (default false).
+                  description: Whether a user may let a run continue although the task did not pass (default false).
                   type: boolean
               required:
                 - endpointUrl
             status:
-              description: What is known of the object.
+              description: Observed state of the object.
               type: object
               properties:
                 observedGeneration:
-                  description: Generation of the spec that the status speaks of.
+                  description: Generation of the spec that this status reflects.
                   type: integer
                   format: int64
                 conditions:
@@ -163,7 +163,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -174,7 +174,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:

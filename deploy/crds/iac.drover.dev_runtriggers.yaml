@@ -25,19 +25,19 @@ spec:
         - name: Source
           type: string
           jsonPath: .spec.source.name
-          description: The workspace that it follows
+          description: Workspace whose runs fire the trigger
         - name: Target
           type: string
           jsonPath: .spec.target.name
-          description: The workspace that it starts a run of
+          description: Workspace in which a run is started
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
-          description: Whether it is used
+          description: Whether the object is ready for use
         - name: Reason
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
-          description: Why
+          description: Reason of the Ready condition
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -45,14 +45,14 @@ spec:
         - name: Message
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].message
-          description: What was found
+          description: Message of the Ready condition
           priority: 1
       selectableFields:
         - jsonPath: .spec.target.name
       schema:
         openAPIV3Schema:
           type: object
-          description: Starts a run of a Workspace after one of another.
+          description: Starts a run of one Workspace after a run of another.
           required:
             - spec
           properties:
@@ -65,11 +65,11 @@ spec:
             metadata:
               type: object
             spec:
-              description: Starts a run of a workspace after one of another.
+              description: Starts a run of one workspace after a run of another.
               type: object
               properties:
                 source:
-                  description: The workspace whose runs it follows.
+                  description: The workspace whose runs fire the trigger.
                   type: object
                   properties:
                     name:
@@ -78,14 +78,14 @@ spec:
                       maxLength: 253
                       type: string
                     namespace:
-                      description: "Its namespace (default: the trigger's)."
+                      description: "Namespace of the Workspace (default: the trigger's namespace)."
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       maxLength: 253
                       type: string
                   required:
                     - name
                 target:
-                  description: The workspace that it starts a run of.
+                  description: The workspace in which a run is started.
                   type: object
                   properties:
                     name:
@@ -96,10 +96,10 @@ spec:
                   required:
                     - name
                 enabled:
-                  description: Whether it does (default true).
+                  description: Whether the trigger fires (default true).
                   type: boolean
                 triggerCondition:
-                  description: "When it does: apply_success (default), after an apply that ended well."
+                  description: "When the trigger fires: apply_success (default), after a successful apply."
                   enum:
                     - apply_success
                   type: string
@@ -107,11 +107,11 @@ spec:
                 - source
                 - target
             status:
-              description: What is known of the object.
+              description: Observed state of the object.
               type: object
               properties:
                 observedGeneration:
-                  description: Generation of the spec that the status speaks of.
+                  description: Generation of the spec that this status reflects.
                   type: integer
                   format: int64
                 conditions:
@@ -135,7 +135,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -146,7 +146,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:

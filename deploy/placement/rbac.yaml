@@ -123,7 +123,7 @@ rules:
   - apiGroups: [ramendr.openshift.io]
     resources: [drplacementcontrols/status, drpolicies/status, drclusters/status]
     verbs: [patch]
-  # It goes with its Placement.
+  # A DRPlacementControl is deleted together with its Placement.
   - apiGroups: [ramendr.openshift.io]
     resources: [drplacementcontrols]
     verbs: [delete]

@@ -23,22 +23,22 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drworkflows/status, drplans/status, drplanexecutions/status]
     verbs: [patch]
-  # Labels on plans; labels, stamps and the finalizer on executions.
+  # Sets labels on plans, and labels, stamps and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans, drplanexecutions]
     verbs: [patch]
-  # Executions of nested plans, owned by the execution that they are part of.
+  # Creates executions for nested plans, owned by the parent execution.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create]
-  # Removes ended executions where historyLimit or ttlSecondsAfterFinished asks for it.
+  # Deletes finished executions according to historyLimit and ttlSecondsAfterFinished.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [delete]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions/finalizers]
     verbs: [update]
-  # What plans may do.
+  # Checks plans against policies.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [get, list, watch]
@@ -53,14 +53,14 @@ rules:
       - runtriggers/status
       - notificationtargets/status
     verbs: [patch]
-  # The finalizer.
+  # To add and remove the finalizer.
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns]
     verbs: [patch]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces/finalizers, terraformruns/finalizers]
     verbs: [update]
-  # Runs that follow others, look for drift or reconcile; ended ones beyond historyLimit.
+  # To create triggered, drift check and reconcile runs, and to delete finished runs beyond historyLimit.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, delete]

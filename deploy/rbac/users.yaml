@@ -11,7 +11,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drworkflows, drplans, drplanexecutions]
     verbs: [get, list, watch]
-  # Of use to those who view the whole cluster. Nobody but administrators may write them.
+  # Useful only with cluster-wide view access. Only administrators may write policies.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [get, list, watch]
@@ -43,7 +43,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, apply, destroy, approve, override, cancel, interrupt, kill, lock, unlock, trigger]
-  # States have secrets, as the Secrets of the namespace do.
+  # State contains secrets, like the Secrets in the namespace.
   - apiGroups: [iac.drover.dev]
     resources: [workspaces/state]
     verbs: [get, update]
@@ -70,7 +70,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
     verbs: [execute, revert, cancel, approve, drill]
-  # patch: the annotations that cancel a run and answer an approval.
+  # patch: sets the annotations that cancel a run or answer an approval.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create, patch]
@@ -80,7 +80,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, apply, destroy, approve, override, cancel, interrupt, kill, lock, unlock, trigger]
-  # patch: the annotations by which people ask for something at a run.
+  # patch: to set the annotations that carry manual requests for a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, patch]
@@ -102,7 +102,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
     verbs: [drill, cancel]
-  # patch: the annotations that cancel a run and answer an approval.
+  # patch: sets the annotations that cancel a run or answer an approval.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create, patch]
@@ -121,7 +121,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, cancel]
-  # patch: the annotations by which people ask for something at a run.
+  # patch: to set the annotations that carry manual requests for a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, patch]
@@ -143,7 +143,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [approve, override]
-  # patch: the annotations that answer a run.
+  # patch: to set the annotations that approve or reject a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [patch]

@@ -22,11 +22,11 @@ rules:
     resourceNames: [kube-system]
     verbs: [get]
   # kinds of worker, by `npm run generate`
-  # What plans may do: asked again before each action.
+  # Rechecks policies before each action.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [list]
-  # What a ping calls, and with which key.
+  # To read the endpoint and the key reference for a ping.
   - apiGroups: [iac.drover.dev]
     resources: [runtasks]
     verbs: [get]

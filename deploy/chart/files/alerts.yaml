@@ -1,8 +1,8 @@
-# Alert rules, as Prometheus reads them; prometheus-rule.yaml is the same for its operator. runbook_url is a path in this
-# repository: put the address in front of it by which your people reach the manual.
+# Prometheus alert rules. prometheus-rule.yaml has the same rules for the Prometheus Operator. Each runbook_url is a
+# path in this repository: prefix it with the URL at which your team reads the manual.
 #
-# critical: wake somebody, as a failover that is needed now would not work. warning: look at it in working hours.
-# Executions that wait for a person, for an approval or a decision about a paused stage, raise no alert.
+# critical: page the on-call engineer, because a failover would not work now. warning: investigate during working hours.
+# Executions that wait for a user (for an approval or a decision on a paused stage) do not raise an alert.
 groups:
   - name: drover
     rules:
@@ -11,32 +11,32 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: No bridge of Drover is ready
-          description: Nothing is started, cancelled or shown in status. Runs that go on are not disturbed.
+          summary: No Drover bridge is ready
+          description: Executions cannot start or be canceled, and status is not updated. Active runs are not affected.
           runbook_url: docs/operate/runbooks.md#drovernobridge
       - alert: DroverNoWorker
         expr: absent(drover_ready{program="worker"} == 1)
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: No worker of Drover is ready
-          description: All runs stand still, and go on where they were when a worker is back.
+          summary: No Drover worker is ready
+          description: All runs are stalled. They resume where they stopped when a worker is available.
           runbook_url: docs/operate/runbooks.md#drovernoworker
       - alert: DroverNotReady
         expr: drover_ready == 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: A {{ $labels.program }} of Drover is not ready
-          description: '{{ $labels.instance }} runs and says on /readyz what it lacks. The others do its work.'
+          summary: A Drover {{ $labels.program }} is not ready
+          description: '{{ $labels.instance }} is running but not ready, and /readyz reports why. Other replicas take over its work.'
           runbook_url: docs/operate/runbooks.md#drovernotready
       - alert: DroverTemporalUnreachable
         expr: max(drover_bridge_temporal_reachable) == 0
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: No bridge of Drover reaches Temporal
-          description: Nothing starts, and cancels do not arrive. Runs go on once Temporal answers again.
+          summary: No Drover bridge can reach Temporal
+          description: Executions cannot start, and cancellations are not delivered. Runs resume when Temporal is reachable again.
           runbook_url: docs/operate/runbooks.md#drovertemporalunreachable
       - alert: DroverPollsFail
         expr: |-
@@ -45,16 +45,16 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: Workers of Drover cannot fetch their tasks
-          description: '{{ $value | humanizePercentage }} of their polls of Temporal fail.'
+          summary: Drover workers cannot poll for tasks
+          description: '{{ $value | humanizePercentage }} of their poll requests to Temporal are failing.'
           runbook_url: docs/operate/runbooks.md#droverpollsfail
       - alert: DroverRunsWithoutWorker
         expr: max(drover_bridge_runs_stalled{reason="NoWorker"}) > 0
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: No worker takes the tasks of {{ $value }} runs of Drover
-          description: Workers may be ready and still be of another build than a pinned run, or in another Temporal namespace.
+          summary: No worker is picking up the tasks of {{ $value }} Drover runs
+          description: Workers may be ready but run a different build than a pinned run needs, or use a different Temporal namespace.
           runbook_url: docs/operate/runbooks.md#droverrunswithoutworker
       - alert: DroverRunsStalled
         expr: |-
@@ -64,83 +64,83 @@ groups:
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} executions of Drover cannot go on: {{ $labels.reason }}'
-          description: They do not wait for a person. Condition Progressing of each says what is wrong.
+          summary: '{{ $value }} Drover executions are stalled: {{ $labels.reason }}'
+          description: They are not waiting for a user. The Progressing condition of each execution reports the cause.
           runbook_url: docs/operate/runbooks.md#droverrunsstalled
       - alert: DroverWorkflowCodeFails
         expr: sum by (workflow_type, failure_reason) (increase(temporal_workflow_task_execution_failed_total[10m])) > 2
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: Code of {{ $labels.workflow_type }} fails in the workers of Drover
-          description: '{{ $labels.failure_reason }}: the code does not fit runs that have begun, or has a fault. These runs stand still.'
+          summary: Workflow {{ $labels.workflow_type }} is failing in Drover workers
+          description: '{{ $labels.failure_reason }}: the workflow code is incompatible with active runs or has a bug. These runs are stalled.'
           runbook_url: docs/operate/runbooks.md#droverworkflowcodefails
       - alert: DroverStatusLate
         expr: histogram_quantile(0.99, sum by (le) (rate(drover_bridge_mirror_lag_seconds_bucket[10m]))) > 30
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: Status shows what runs of Drover do with {{ $value | humanizeDuration }} delay
-          description: What is shown is true and old. Runs wait with their end until it is written.
+          summary: The status of Drover runs lags by {{ $value | humanizeDuration }}
+          description: Status is correct but out of date. A run does not finish until its status is written.
           runbook_url: docs/operate/runbooks.md#droverstatuslate
       - alert: DroverStartsWait
         expr: max(drover_bridge_starts_waiting) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} executions of Drover wait for their turn'
-          description: More is begun than workers take up. Each starts by itself, or ends with StartDeadlineExceeded.
+          summary: '{{ $value }} Drover executions are waiting to start'
+          description: Executions are created faster than workers pick them up. Each starts automatically or fails with StartDeadlineExceeded.
           runbook_url: docs/operate/runbooks.md#droverstartswait
       - alert: DroverQueueFull
         expr: max by (kind) (min_over_time(drover_bridge_queue_depth[10m])) > 100
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: A bridge of Drover does not keep up with {{ $labels.kind }}
-          description: '{{ $value }} objects at least have waited for ten minutes to be looked at.'
+          summary: A Drover bridge is falling behind on {{ $labels.kind }}
+          description: The work queue has held at least {{ $value }} objects for ten minutes.
           runbook_url: docs/operate/runbooks.md#droverqueuefull
       - alert: DroverWorkersFull
         expr: sum by (task_queue) (temporal_worker_task_slots_available{worker_type="ActivityWorker"}) == 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: All slots of the workers of Drover are taken
-          description: Actions of queue {{ $labels.task_queue }} wait until others have ended.
+          summary: All activity slots of the Drover workers are in use
+          description: Actions on task queue {{ $labels.task_queue }} wait until other actions finish.
           runbook_url: docs/operate/runbooks.md#droverworkersfull
       - alert: DroverLockHeldLong
         expr: max by (instance) (drover_bridge_lock_longest_held_seconds) > 120
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: A bridge of Drover is stuck with an object
-          description: '{{ $labels.instance }} is busy with one object for {{ $value | humanizeDuration }}, and what concerns it waits.'
+          summary: A Drover bridge is stuck on an object
+          description: '{{ $labels.instance }} has held the lock on one object for {{ $value | humanizeDuration }}, which blocks other work on that object.'
           runbook_url: docs/operate/runbooks.md#droverlockheldlong
       - alert: DroverPlanHeldByNobody
         expr: max(drover_bridge_plans_held{by="nobody"}) > 0
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} plans are held by executions that are over'
-          description: No execution of these plans can start. The bridge usually frees them within seconds.
+          summary: '{{ $value }} plans are locked by finished executions'
+          description: No execution of these plans can start. The bridge normally releases them within seconds.
           runbook_url: docs/operate/runbooks.md#droverplanheldbynobody
       - alert: DroverAdmissionFails
         expr: sum by (reason) (rate(drover_bridge_admission_failures_total{reason!="invalid"}[5m])) > 0
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: 'Admission of Drover gives no response: {{ $labels.reason }}'
-          description: The API server refuses what was asked, a new execution too.
+          summary: 'The Drover admission webhook is failing to respond: {{ $labels.reason }}'
+          description: The API server rejects the affected requests, including new executions.
           runbook_url: docs/operate/runbooks.md#droveradmissionfails
       - alert: DroverAdmissionSlow
         expr: histogram_quantile(0.99, sum by (le) (rate(drover_bridge_admission_seconds_bucket[5m]))) > 2
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: Admission reviews of Drover take {{ $value | humanizeDuration }}
-          description: The API server gives up after five seconds, and refuses.
+          summary: Drover admission reviews take {{ $value | humanizeDuration }}
+          description: The API server times out after five seconds and rejects the request.
           runbook_url: docs/operate/runbooks.md#droveradmissionslow
       - alert: DroverCertificateExpires
-        # A certificate is renewed when a third of its life is left.
+        # A certificate is renewed when a third of its lifetime remains.
         expr: |-
           min by (instance) (
             ((drover_bridge_webhook_certificate_expiry_timestamp_seconds > 0) - time())
@@ -149,32 +149,32 @@ groups:
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: The certificate of Drover's admission runs out and is not renewed
-          description: '{{ $labels.instance }} serves a certificate with {{ $value | humanizePercentage }} of its life left. When it is over, the API server refuses every change of plans and executions.'
+          summary: The Drover webhook certificate is expiring and has not been renewed
+          description: '{{ $labels.instance }} serves a certificate with {{ $value | humanizePercentage }} of its lifetime left. After it expires, the API server rejects all changes to plans and executions.'
           runbook_url: docs/operate/runbooks.md#drovercertificateexpires
       - alert: DroverSealKeysMissing
         expr: min by (program, instance) (drover_seal_keys) == 0
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: A {{ $labels.program }} of Drover has no keys of seals
-          description: '{{ $labels.instance }} cannot tell genuine tasks from forged ones, and does nothing.'
+          summary: A Drover {{ $labels.program }} has no seal keys
+          description: '{{ $labels.instance }} cannot verify that tasks are authentic, so it does no work.'
           runbook_url: docs/operate/runbooks.md#droversealkeysmissing
       - alert: DroverSealKeysUnread
         expr: time() - min by (program, instance) (drover_seal_last_read_timestamp_seconds) > 300
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: A {{ $labels.program }} of Drover cannot read the keys of seals again
-          description: '{{ $labels.instance }} goes on with those of {{ $value | humanizeDuration }} ago; a new key will be unknown to it.'
+          summary: A Drover {{ $labels.program }} cannot reload the seal keys
+          description: '{{ $labels.instance }} is using keys that it read {{ $value | humanizeDuration }} ago and will not recognize a new key.'
           runbook_url: docs/operate/runbooks.md#droversealkeysunread
       - alert: DroverApiThrottled
         expr: sum by (program) (rate(drover_api_requests_total{code="429"}[5m])) > 0.1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: The API server slows the {{ $labels.program }} of Drover down
-          description: It answers {{ $value | humanize }} requests a second with 429; they are made again later.
+          summary: The API server is throttling the Drover {{ $labels.program }}
+          description: It rejects {{ $value | humanize }} requests per second with HTTP 429. They are retried later.
           runbook_url: docs/operate/runbooks.md#droverapithrottled
       - alert: DroverApiFails
         expr: |-
@@ -183,16 +183,16 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: The API server fails the {{ $labels.program }} of Drover
-          description: '{{ $value | humanizePercentage }} of its requests get an error or no answer.'
+          summary: API server requests from the Drover {{ $labels.program }} are failing
+          description: '{{ $value | humanizePercentage }} of its requests get an error or no response.'
           runbook_url: docs/operate/runbooks.md#droverapifails
       - alert: DroverCacheStale
         expr: time() - min by (kind, instance) (drover_bridge_cache_last_event_timestamp_seconds) > 600
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: A bridge of Drover hears nothing of {{ $labels.kind }}
-          description: '{{ $labels.instance }} has got no event for {{ $value | humanizeDuration }}, though a quiet API server sends one a minute. What it decides may be out of date.'
+          summary: A Drover bridge is receiving no watch events for {{ $labels.kind }}
+          description: '{{ $labels.instance }} has received no event for {{ $value | humanizeDuration }}, although even an idle API server sends one per minute. Its cache may be stale.'
           runbook_url: docs/operate/runbooks.md#drovercachestale
       - alert: DroverRetentionBehind
         expr: |-
@@ -201,14 +201,14 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: Drover does not keep up with removing ended executions
-          description: More end than are removed, or removing fails. They take memory of the bridge and of the API server.
+          summary: Drover is falling behind on deleting finished executions
+          description: Executions finish faster than they are deleted, or deletion is failing. They use memory in the bridge and the API server.
           runbook_url: docs/operate/runbooks.md#droverretentionbehind
       - alert: DroverMemoryNearLimit
         expr: process_resident_memory_bytes / on (job, instance) group_right () drover_memory_limit_bytes > 0.9
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: A {{ $labels.program }} of Drover is about to run out of memory
-          description: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its limit. It is killed beyond it and started again; nothing is lost.'
+          summary: A Drover {{ $labels.program }} is close to its memory limit
+          description: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its limit. Above the limit it is OOM-killed and restarted, without data loss.'
           runbook_url: docs/operate/runbooks.md#drovermemorynearlimit

@@ -23,15 +23,15 @@ spec:
         - name: Status
           type: string
           jsonPath: .status.phase
-          description: How far the migration is.
+          description: Current phase of the migration.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since it was created.
+          description: Time since the migration was created.
       schema:
         openAPIV3Schema:
           type: object
-          description: Moves managed clusters from one hub to another, and back if they do not arrive.
+          description: Moves managed clusters from one hub to another, and rolls back those that fail to register.
           required:
             - spec
           properties:
@@ -44,17 +44,17 @@ spec:
             metadata:
               type: object
             spec:
-              description: Which clusters move, and between which hubs.
+              description: The clusters to move, and the source and target hubs.
               x-kubernetes-validations:
                 - rule: has(self.includedManagedClustersPlacementRef) != has(self.includedManagedClusters)
                   message: exactly one of includedManagedClustersPlacementRef or includedManagedClusters must be specified
               type: object
               properties:
                 from:
-                  description: "The hub that the clusters leave: the name of its ManagedCluster on the global hub."
+                  description: "The source hub: the name of its ManagedCluster on the global hub."
                   type: string
                 to:
-                  description: The hub that the clusters join.
+                  description: "The target hub: the name of its ManagedCluster on the global hub."
                   type: string
                 includedManagedClusters:
                   description: Names of the clusters to move, at most 2,000.
@@ -62,24 +62,24 @@ spec:
                   items:
                     type: string
                 includedManagedClustersPlacementRef:
-                  description: A Placement in the agent's namespace on the source. The clusters that it selects at the start are moved.
+                  description: Name of a Placement in the agent's namespace on the source hub. The clusters that it selects when the migration starts are moved.
                   type: string
                 supportedConfigs:
-                  description: Settings of this migration.
+                  description: Settings for this migration.
                   type: object
                   properties:
                     stageTimeout:
-                      description: "Time for each stage, from 1s to 24h. Default: 5m, and 12m for Registering and Rollbacking."
+                      description: "Timeout for each stage, from 1s to 24h. Default: 5m, or 12m for Registering and Rollbacking."
                       type: string
               required:
                 - from
                 - to
             status:
-              description: How far the migration is. The ConfigMap of the same name has the result of each cluster.
+              description: Progress of the migration. The ConfigMap with the same name holds the result for each cluster.
               type: object
               properties:
                 phase:
-                  description: How far the migration is.
+                  description: Current phase of the migration.
                   enum:
                     - Pending
                     - Validating
@@ -92,7 +92,7 @@ spec:
                     - Failed
                   type: string
                 conditions:
-                  description: One condition for each stage that has begun, and some about the whole.
+                  description: One condition for each stage that has started, plus conditions for the migration as a whole.
                   type: array
                   items:
                     description: A condition.
@@ -109,7 +109,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -120,11 +120,11 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                       lastUpdateTime:
-                        description: When status, reason or message last changed.
+                        description: When the status, reason or message last changed.
                         type: string
                         format: date-time
                     required:

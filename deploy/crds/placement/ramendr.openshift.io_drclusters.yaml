@@ -25,7 +25,7 @@ spec:
         - name: Validated
           type: string
           jsonPath: .status.conditions[?(@.type=="Validated")].status
-          description: Whether it can be used
+          description: Whether the resource is valid and ready for use
         - name: Phase
           type: string
           jsonPath: .status.phase
@@ -46,7 +46,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: The store and the fence of a managed cluster.
+              description: The S3 store and fencing state of a managed cluster.
               type: object
               properties:
                 s3ProfileName:
@@ -56,19 +56,19 @@ spec:
                       message: s3ProfileName is immutable
                   type: string
                 region:
-                  description: Not read. Immutable.
+                  description: Ignored. Immutable.
                   x-kubernetes-validations:
                     - rule: self == oldSelf
                       message: region is immutable
                   type: string
                 cidrs:
-                  description: Addresses of its nodes, which a fence blocks.
+                  description: CIDRs of the cluster's nodes, which fencing blocks.
                   maxItems: 10000
                   type: array
                   items:
                     type: string
                 clusterFence:
-                  description: Fenced has the peer cut it off the shared storage. ManuallyFenced says that you have done so.
+                  description: Fenced makes the peer cut this cluster off from the shared storage. ManuallyFenced declares that you have done so yourself.
                   enum:
                     - Unfenced
                     - Fenced
@@ -105,7 +105,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -116,7 +116,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:
@@ -126,7 +126,7 @@ spec:
                       - reason
                       - message
                 maintenanceModes:
-                  description: Modes that failovers to this cluster have asked for.
+                  description: Maintenance modes requested by failovers to this cluster.
                   maxItems: 10000
                   type: array
                   items:
@@ -137,10 +137,10 @@ spec:
                         description: The storage driver.
                         type: string
                       targetID:
-                        description: The replication that it is for.
+                        description: ID of the replication that the mode applies to.
                         type: string
                       state:
-                        description: How far the storage is.
+                        description: Progress of the storage toward the requested modes.
                         enum:
                           - Unknown
                           - Error
@@ -168,7 +168,7 @@ spec:
                                 - Unknown
                               type: string
                             observedGeneration:
-                              description: Generation of the spec that the condition speaks of.
+                              description: Generation of the spec that the condition is based on.
                               type: integer
                               format: int64
                             lastTransitionTime:
@@ -179,7 +179,7 @@ spec:
                               description: Stable CamelCase reason.
                               type: string
                             message:
-                              description: Explanation for a person.
+                              description: Human-readable details.
                               maxLength: 32768
                               type: string
                           required:

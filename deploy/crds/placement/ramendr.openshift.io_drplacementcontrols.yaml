@@ -35,25 +35,25 @@ spec:
         - name: desiredState
           type: string
           jsonPath: .spec.action
-          description: The action
+          description: Requested action
         - name: currentState
           type: string
           jsonPath: .status.phase
-          description: The phase
+          description: Current phase
         - name: progression
           type: string
           jsonPath: .status.progression
-          description: The step
+          description: Current step
           priority: 1
         - name: start time
           type: string
           jsonPath: .status.actionStartTime
-          description: When the action began
+          description: Start time of the action
           priority: 1
         - name: duration
           type: string
           jsonPath: .status.actionDuration
-          description: How long it took
+          description: Duration of the action
           priority: 1
         - name: peer ready
           type: string
@@ -76,7 +76,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is protected, and where it is to run.
+              description: The application to protect, and where it should run.
               type: object
               properties:
                 placementRef:
@@ -99,13 +99,13 @@ spec:
                       description: Namespace of the object.
                       type: string
                     uid:
-                      description: Not read.
+                      description: Ignored.
                       type: string
                     resourceVersion:
-                      description: Not read.
+                      description: Ignored.
                       type: string
                     fieldPath:
-                      description: Not read.
+                      description: Ignored.
                       type: string
                 drPolicyRef:
                   description: The DRPolicy that names both clusters. Immutable.
@@ -127,13 +127,13 @@ spec:
                       description: Namespace of the object.
                       type: string
                     uid:
-                      description: Not read.
+                      description: Ignored.
                       type: string
                     resourceVersion:
-                      description: Not read.
+                      description: Ignored.
                       type: string
                     fieldPath:
-                      description: Not read.
+                      description: Ignored.
                       type: string
                 pvcSelector:
                   description: The PersistentVolumeClaims to protect. Immutable.
@@ -143,12 +143,12 @@ spec:
                   type: object
                   properties:
                     matchLabels:
-                      description: Labels that must all be there.
+                      description: Labels that must all match.
                       type: object
                       additionalProperties:
                         type: string
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Requirements that must all be met.
                       maxItems: 100
                       type: array
                       items:
@@ -156,7 +156,7 @@ spec:
                         type: object
                         properties:
                           key:
-                            description: The label.
+                            description: The label key.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -177,16 +177,16 @@ spec:
                   description: Where Failover moves the application.
                   type: string
                 action:
-                  description: "Failover starts the application from the last synced copy. Relocate stops it, syncs, and loses nothing. Absent: deploy."
+                  description: Failover starts the application from the last synced copy. Relocate stops it and syncs first, so no data is lost. If unset, the application is deployed.
                   enum:
                     - Failover
                     - Relocate
                   type: string
                 dryRun:
-                  description: "With Failover: start a test copy while the application keeps running at home."
+                  description: "With Failover: start a test copy while the application keeps running on the primary cluster."
                   type: boolean
                 protectedNamespaces:
-                  description: Namespaces of a discovered application. Only in ramenOpsNamespace.
+                  description: Namespaces of a discovered application. Only allowed in ramenOpsNamespace.
                   maxItems: 10000
                   type: array
                   items:
@@ -196,17 +196,17 @@ spec:
                   type: object
                   properties:
                     captureInterval:
-                      description: Time between two captures, such as 5m.
+                      description: Interval between captures, such as 5m.
                       type: string
                     recipeRef:
-                      description: The Recipe that orders capture and recovery. It must exist on both clusters.
+                      description: The Recipe that defines the order of capture and recovery. It must exist on both clusters.
                       type: object
                       properties:
                         name:
                           description: Name of the Recipe.
                           type: string
                         namespace:
-                          description: Its namespace.
+                          description: Namespace of the Recipe.
                           type: string
                     recipeParameters:
                       description: Parameters of the Recipe.
@@ -221,12 +221,12 @@ spec:
                       type: object
                       properties:
                         matchLabels:
-                          description: Labels that must all be there.
+                          description: Labels that must all match.
                           type: object
                           additionalProperties:
                             type: string
                         matchExpressions:
-                          description: Requirements that must all hold.
+                          description: Requirements that must all be met.
                           maxItems: 100
                           type: array
                           items:
@@ -234,7 +234,7 @@ spec:
                             type: object
                             properties:
                               key:
-                                description: The label.
+                                description: The label key.
                                 type: string
                               operator:
                                 description: In, NotIn, Exists or DoesNotExist.
@@ -249,11 +249,11 @@ spec:
                               - key
                               - operator
                 volSyncSpec:
-                  description: "Not read: VolSync is not supported."
+                  description: "Ignored: VolSync is not supported."
                   x-kubernetes-preserve-unknown-fields: true
                   type: object
                 retainNamespaceSCCAcrossPeers:
-                  description: Not read.
+                  description: Ignored.
                   type: boolean
               required:
                 - placementRef
@@ -267,28 +267,28 @@ spec:
                   description: WaitForUser, Initiating, Deploying, Deployed, FailingOver, FailedOver, Relocating, Relocated, Deleting.
                   type: string
                 progression:
-                  description: The step within the phase; Completed at rest.
+                  description: The step within the phase; Completed when idle.
                   type: string
                 observedGeneration:
-                  description: The newest generation that was accepted or refused.
+                  description: The latest generation that was accepted or rejected.
                   type: integer
                   format: int64
                 actionStartTime:
-                  description: When the last action began.
+                  description: When the last action started.
                   type: string
                   format: date-time
                 actionDuration:
-                  description: How long it took, once it is over.
+                  description: Duration of the last action, set when it finishes.
                   type: string
                 preferredDecision:
-                  description: Where the application was first deployed. It does not follow the application.
+                  description: Where the application was first deployed. It is not updated when the application moves.
                   type: object
                   properties:
                     clusterName:
-                      description: The cluster.
+                      description: Name of the cluster.
                       type: string
                     clusterNamespace:
-                      description: Its namespace on the hub.
+                      description: Namespace of the cluster on the hub.
                       type: string
                 conditions:
                   description: Available, PeerReady, Protected, Stuck and Progressing, in this order.
@@ -311,7 +311,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -322,7 +322,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:
@@ -332,37 +332,37 @@ spec:
                       - reason
                       - message
                 resourceConditions:
-                  description: What the VolumeReplicationGroup of the home cluster reports.
+                  description: Status of the VolumeReplicationGroup on the primary cluster.
                   type: object
                   properties:
                     resourceMeta:
-                      description: Which object the conditions are of.
+                      description: The object that the conditions belong to.
                       type: object
                       properties:
                         kind:
                           description: VolumeReplicationGroup.
                           type: string
                         name:
-                          description: Its name.
+                          description: Name of the object.
                           type: string
                         namespace:
-                          description: Its namespace on the managed cluster.
+                          description: Namespace of the object on the managed cluster.
                           type: string
                         generation:
-                          description: Its generation.
+                          description: Generation of the object.
                           type: integer
                           format: int64
                         resourceVersion:
-                          description: Not written.
+                          description: Never set.
                           type: string
                         protectedpvcs:
-                          description: The claims that it protects.
+                          description: The protected PersistentVolumeClaims.
                           maxItems: 10000
                           type: array
                           items:
                             type: string
                         pvcgroups:
-                          description: Its consistency groups.
+                          description: The consistency groups.
                           maxItems: 10000
                           type: array
                           items:
@@ -370,7 +370,7 @@ spec:
                             type: object
                             properties:
                               grouped:
-                                description: Claims that are synced together.
+                                description: PersistentVolumeClaims that are synced together.
                                 maxItems: 10000
                                 type: array
                                 items:
@@ -401,7 +401,7 @@ spec:
                               - Unknown
                             type: string
                           observedGeneration:
-                            description: Generation of the spec that the condition speaks of.
+                            description: Generation of the spec that the condition is based on.
                             type: integer
                             format: int64
                           lastTransitionTime:
@@ -412,7 +412,7 @@ spec:
                             description: Stable CamelCase reason.
                             type: string
                           message:
-                            description: Explanation for a person.
+                            description: Human-readable details.
                             maxLength: 32768
                             type: string
                         required:
@@ -433,7 +433,7 @@ spec:
                   description: How long the last sync took.
                   type: string
                 lastGroupSyncBytes:
-                  description: How many bytes it moved.
+                  description: Bytes transferred by the last sync.
                   type: integer
                   format: int64
                 lastKubeObjectProtectionTime:

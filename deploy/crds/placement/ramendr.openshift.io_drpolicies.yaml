@@ -25,7 +25,7 @@ spec:
         - name: Validated
           type: string
           jsonPath: .status.conditions[?(@.type=="Validated")].status
-          description: Whether it can be used
+          description: Whether the resource is valid and ready for use
       schema:
         openAPIV3Schema:
           type: object
@@ -57,7 +57,7 @@ spec:
                     maxLength: 253
                     type: string
                 schedulingInterval:
-                  description: "Time between two syncs, such as 5m, 1h or 1d. Empty or zero: Metro, both clusters share one storage. Immutable."
+                  description: Interval between syncs, such as 5m, 1h or 1d. Empty or zero means Metro DR, where both clusters share the same storage. Immutable.
                   pattern: ^(|\d+[mhd])$
                   x-kubernetes-validations:
                     - rule: self == oldSelf
@@ -71,12 +71,12 @@ spec:
                   type: object
                   properties:
                     matchLabels:
-                      description: Labels that must all be there.
+                      description: Labels that must all match.
                       type: object
                       additionalProperties:
                         type: string
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Requirements that must all be met.
                       maxItems: 100
                       type: array
                       items:
@@ -84,7 +84,7 @@ spec:
                         type: object
                         properties:
                           key:
-                            description: The label.
+                            description: The label key.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -106,12 +106,12 @@ spec:
                   type: object
                   properties:
                     matchLabels:
-                      description: Labels that must all be there.
+                      description: Labels that must all match.
                       type: object
                       additionalProperties:
                         type: string
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Requirements that must all be met.
                       maxItems: 100
                       type: array
                       items:
@@ -119,7 +119,7 @@ spec:
                         type: object
                         properties:
                           key:
-                            description: The label.
+                            description: The label key.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -138,12 +138,12 @@ spec:
                   type: object
                   properties:
                     matchLabels:
-                      description: Labels that must all be there.
+                      description: Labels that must all match.
                       type: object
                       additionalProperties:
                         type: string
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Requirements that must all be met.
                       maxItems: 100
                       type: array
                       items:
@@ -151,7 +151,7 @@ spec:
                         type: object
                         properties:
                           key:
-                            description: The label.
+                            description: The label key.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -193,7 +193,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -204,7 +204,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:
@@ -214,11 +214,11 @@ spec:
                       - reason
                       - message
                 async:
-                  description: Storage that is replicated at an interval.
+                  description: Storage that is replicated on a schedule.
                   type: object
                   properties:
                     peerClasses:
-                      description: Read and passed on; never discovered or cleared.
+                      description: Drover passes these on, but never discovers or clears them.
                       maxItems: 10000
                       type: array
                       items:
@@ -230,16 +230,16 @@ spec:
                             description: Name of the StorageClass on both clusters.
                             type: string
                           storageID:
-                            description: The storages behind it.
+                            description: IDs of the backing storage systems.
                             maxItems: 10000
                             type: array
                             items:
                               type: string
                           replicationID:
-                            description: The replication between them.
+                            description: ID of the replication between the storage systems.
                             type: string
                           clusterIDs:
-                            description: Ids of the clusters.
+                            description: IDs of the clusters.
                             maxItems: 10000
                             type: array
                             items:
@@ -249,7 +249,7 @@ spec:
                   type: object
                   properties:
                     peerClasses:
-                      description: Read and passed on; never discovered or cleared.
+                      description: Drover passes these on, but never discovers or clears them.
                       maxItems: 10000
                       type: array
                       items:
@@ -261,16 +261,16 @@ spec:
                             description: Name of the StorageClass on both clusters.
                             type: string
                           storageID:
-                            description: The storages behind it.
+                            description: IDs of the backing storage systems.
                             maxItems: 10000
                             type: array
                             items:
                               type: string
                           replicationID:
-                            description: The replication between them.
+                            description: ID of the replication between the storage systems.
                             type: string
                           clusterIDs:
-                            description: Ids of the clusters.
+                            description: IDs of the clusters.
                             maxItems: 10000
                             type: array
                             items:

@@ -23,7 +23,7 @@ spec:
         - name: Status
           type: string
           jsonPath: .status.status
-          description: What it is doing.
+          description: The object's current activity or state.
         - name: ClusterName
           jsonPath: .spec.clusterName
           type: string
@@ -31,20 +31,20 @@ spec:
         - name: Flow
           type: string
           jsonPath: .status.operationContext.name
-          description: The flow under way.
+          description: The flow in progress.
         - name: Task
           type: string
           jsonPath: .status.operationContext.task
-          description: Its current task.
+          description: The current task.
         - name: Retries
           type: integer
           jsonPath: .status.operationContext.failureRule.retryCount
-          description: Retries of the flow.
+          description: Number of retries of the flow.
           priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since its creation.
+          description: Time since creation.
       schema:
         openAPIV3Schema:
           type: object
@@ -61,45 +61,45 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is wanted.
+              description: The desired state.
               type: object
               properties:
                 clusterName:
-                  description: The name of the cluster in the database; names of children begin with it.
+                  description: The name of the cluster in the database; also the prefix of child object names.
                   type: string
                 clusterId:
-                  description: Its number.
+                  description: Numeric ID of the cluster.
                   default: 0
                   type: integer
                   format: int64
                   minimum: 0
                 backupVolume:
-                  description: Mounted in each new server.
+                  description: Backup volume, mounted in each new server.
                   type: object
                   properties:
                     volume:
-                      description: A volume of a Pod.
+                      description: A Pod volume.
                       x-kubernetes-preserve-unknown-fields: true
                       type: object
                   required:
                     - volume
                 serviceAccount:
-                  description: The account of the Pods.
+                  description: The ServiceAccount of the Pods.
                   default: default
                   type: string
                 observer:
-                  description: What each server is made of.
+                  description: Template for each server.
                   type: object
                   properties:
                     image:
-                      description: The image of OceanBase.
+                      description: The OceanBase container image.
                       type: string
                     resource:
-                      description: What the container gets.
+                      description: Compute resources of the container.
                       type: object
                       properties:
                         cpu:
-                          description: Processors.
+                          description: CPU.
                           x-kubernetes-preserve-unknown-fields: true
                         memory:
                           description: Memory.
@@ -107,42 +107,42 @@ spec:
                       required:
                         - memory
                     storage:
-                      description: Its volumes.
+                      description: The server's volumes.
                       type: object
                       properties:
                         dataStorage:
-                          description: For data.
+                          description: Volume for data.
                           type: object
                           properties:
                             storageClass:
-                              description: Changing it replaces one server after the other.
+                              description: Storage class. Changing it replaces the servers one at a time.
                               type: string
                             size:
-                              description: Its size.
+                              description: Size of the volume.
                               x-kubernetes-preserve-unknown-fields: true
                           required:
                             - size
                         redoLogStorage:
-                          description: For the redo log.
+                          description: Volume for the redo log.
                           type: object
                           properties:
                             storageClass:
-                              description: Changing it replaces one server after the other.
+                              description: Storage class. Changing it replaces the servers one at a time.
                               type: string
                             size:
-                              description: Its size.
+                              description: Size of the volume.
                               x-kubernetes-preserve-unknown-fields: true
                           required:
                             - size
                         logStorage:
-                          description: For log files.
+                          description: Volume for log files.
                           type: object
                           properties:
                             storageClass:
-                              description: Changing it replaces one server after the other.
+                              description: Storage class. Changing it replaces the servers one at a time.
                               type: string
                             size:
-                              description: Its size.
+                              description: Size of the volume.
                               x-kubernetes-preserve-unknown-fields: true
                           required:
                             - size
@@ -151,7 +151,7 @@ spec:
                         - redoLogStorage
                         - logStorage
                     podFields:
-                      description: Further fields of new Pods, their labels and annotations.
+                      description: Additional fields, labels and annotations for new Pods.
                       x-kubernetes-preserve-unknown-fields: true
                       type: object
                   required:
@@ -159,18 +159,18 @@ spec:
                     - resource
                     - storage
                 monitor:
-                  description: A monitoring agent beside each new server.
+                  description: A monitoring sidecar for each new server.
                   type: object
                   properties:
                     image:
-                      description: The image of the agent.
+                      description: The agent's container image.
                       type: string
                     resource:
-                      description: What the container gets.
+                      description: Compute resources of the container.
                       type: object
                       properties:
                         cpu:
-                          description: Processors.
+                          description: CPU.
                           x-kubernetes-preserve-unknown-fields: true
                         memory:
                           description: Memory.
@@ -181,22 +181,22 @@ spec:
                     - image
                     - resource
                 parameters:
-                  description: Parameters of the database.
+                  description: Database parameters.
                   type: array
                   items:
                     type: object
                     properties:
                       name:
-                        description: Its name.
+                        description: Name of the setting.
                         type: string
                       value:
-                        description: Its value.
+                        description: Value of the setting.
                         type: string
                     required:
                       - name
                       - value
                 topology:
-                  description: Its zones.
+                  description: The cluster's zones.
                   minItems: 1
                   type: array
                   items:
@@ -207,16 +207,16 @@ spec:
                         description: The name of the zone.
                         type: string
                       nodeSelector:
-                        description: As in a Pod.
+                        description: Node selector, as in a Pod spec.
                         type: object
                         additionalProperties:
                           type: string
                       affinity:
-                        description: As in a Pod.
+                        description: Affinity, as in a Pod spec.
                         x-kubernetes-preserve-unknown-fields: true
                         type: object
                       tolerations:
-                        description: As in a Pod.
+                        description: Tolerations, as in a Pod spec.
                         type: array
                         items:
                           description: A toleration.
@@ -226,24 +226,24 @@ spec:
                         description: Not supported.
                         type: string
                       replica:
-                        description: How many servers it has.
+                        description: Number of servers in the zone.
                         type: integer
                         format: int32
                         minimum: 1
                         maximum: 200
                       observer:
-                        description: What each server is made of.
+                        description: Template for each server.
                         type: object
                         properties:
                           image:
-                            description: The image of OceanBase.
+                            description: The OceanBase container image.
                             type: string
                           resource:
-                            description: What the container gets.
+                            description: Compute resources of the container.
                             type: object
                             properties:
                               cpu:
-                                description: Processors.
+                                description: CPU.
                                 x-kubernetes-preserve-unknown-fields: true
                               memory:
                                 description: Memory.
@@ -251,42 +251,42 @@ spec:
                             required:
                               - memory
                           storage:
-                            description: Its volumes.
+                            description: The server's volumes.
                             type: object
                             properties:
                               dataStorage:
-                                description: For data.
+                                description: Volume for data.
                                 type: object
                                 properties:
                                   storageClass:
-                                    description: Changing it replaces one server after the other.
+                                    description: Storage class. Changing it replaces the servers one at a time.
                                     type: string
                                   size:
-                                    description: Its size.
+                                    description: Size of the volume.
                                     x-kubernetes-preserve-unknown-fields: true
                                 required:
                                   - size
                               redoLogStorage:
-                                description: For the redo log.
+                                description: Volume for the redo log.
                                 type: object
                                 properties:
                                   storageClass:
-                                    description: Changing it replaces one server after the other.
+                                    description: Storage class. Changing it replaces the servers one at a time.
                                     type: string
                                   size:
-                                    description: Its size.
+                                    description: Size of the volume.
                                     x-kubernetes-preserve-unknown-fields: true
                                 required:
                                   - size
                               logStorage:
-                                description: For log files.
+                                description: Volume for log files.
                                 type: object
                                 properties:
                                   storageClass:
-                                    description: Changing it replaces one server after the other.
+                                    description: Storage class. Changing it replaces the servers one at a time.
                                     type: string
                                   size:
-                                    description: Its size.
+                                    description: Size of the volume.
                                     x-kubernetes-preserve-unknown-fields: true
                                 required:
                                   - size
@@ -295,7 +295,7 @@ spec:
                               - redoLogStorage
                               - logStorage
                           podFields:
-                            description: Further fields of new Pods, their labels and annotations.
+                            description: Additional fields, labels and annotations for new Pods.
                             x-kubernetes-preserve-unknown-fields: true
                             type: object
                         required:
@@ -303,18 +303,18 @@ spec:
                           - resource
                           - storage
                       monitor:
-                        description: A monitoring agent beside each new server.
+                        description: A monitoring sidecar for each new server.
                         type: object
                         properties:
                           image:
-                            description: The image of the agent.
+                            description: The agent's container image.
                             type: string
                           resource:
-                            description: What the container gets.
+                            description: Compute resources of the container.
                             type: object
                             properties:
                               cpu:
-                                description: Processors.
+                                description: CPU.
                                 x-kubernetes-preserve-unknown-fields: true
                               memory:
                                 description: Memory.
@@ -328,25 +328,25 @@ spec:
                       - zone
                       - replica
                 userSecrets:
-                  description: Secrets with the key `password`, by user.
+                  description: Names of Secrets with the key `password`, by user.
                   type: object
                   properties:
                     root:
-                      description: Of root; you create it.
+                      description: Secret for root; you must create it.
                       type: string
                     proxyro:
-                      description: Created if missing.
+                      description: Secret for proxyro; created if missing.
                       type: string
                     monitor:
-                      description: Created if missing.
+                      description: Secret for monitor; created if missing.
                       type: string
                     operator:
-                      description: Created if missing.
+                      description: Secret for operator; created if missing.
                       type: string
                   required:
                     - root
                 scenario:
-                  description: Accepted, without effect.
+                  description: Accepted but ignored.
                   default: htap
                   type: string
               required:
@@ -355,29 +355,29 @@ spec:
                 - topology
                 - userSecrets
             status:
-              description: How far it is.
+              description: The observed state.
               type: object
               properties:
                 status:
-                  description: What the object is doing, or has come to.
+                  description: The object's current activity or state.
                   type: string
                 operationContext:
-                  description: The flow under way. Absent when there is none.
+                  description: The flow in progress. Absent when there is none.
                   type: object
                   properties:
                     name:
                       description: Name of the flow.
                       type: string
                     tasks:
-                      description: Its tasks, in order.
+                      description: The flow's tasks, in order.
                       type: array
                       items:
                         type: string
                     task:
-                      description: The current task; empty before the first.
+                      description: The current task; empty before the first task starts.
                       type: string
                     idx:
-                      description: How many tasks have begun.
+                      description: Number of tasks that have started.
                       type: integer
                       format: int64
                     taskStatus:
@@ -387,10 +387,10 @@ spec:
                       description: Changes with each series of attempts.
                       type: string
                     targetStatus:
-                      description: The status after the flow.
+                      description: The status after the flow succeeds.
                       type: string
                     failureRule:
-                      description: What follows a failure.
+                      description: What happens after a failure.
                       type: object
                       properties:
                         failureStrategy:
@@ -400,19 +400,19 @@ spec:
                           description: The status after a failure.
                           type: string
                         retryCount:
-                          description: Retries of this run of the flow.
+                          description: Number of retries in this run of the flow.
                           type: integer
                           format: int64
                         maxRetry:
-                          description: Retries after which the flow is archived.
+                          description: Number of retries after which the flow is archived.
                           type: integer
                           format: int64
                     flowRun:
-                      description: Counts the flows of the workflow.
+                      description: Sequence number of this flow run within the workflow.
                       type: integer
                       format: int64
                     plan:
-                      description: What the flow has decided, as JSON of at most 4 KiB.
+                      description: The flow's plan, as JSON of at most 4 KiB.
                       type: string
                     items:
                       description: The items of a fan-out.
@@ -421,31 +421,31 @@ spec:
                         type: object
                         properties:
                           name:
-                            description: The item.
+                            description: Name of the item.
                             type: string
                           task:
-                            description: Its current task.
+                            description: The item's current task.
                             type: string
                           taskStatus:
-                            description: How far it is.
+                            description: Progress of the item.
                             type: string
                         required:
                           - name
                           - task
                           - taskStatus
                     since:
-                      description: When the task began.
+                      description: When the task started.
                       type: string
                       format: date-time
                     deadline:
-                      description: When the task fails unless it is done. Absent while the deadline stands still.
+                      description: When the task fails if it has not finished. Absent while the deadline clock is stopped.
                       type: string
                       format: date-time
                     message:
-                      description: What is waited for, or the last error.
+                      description: What the task is waiting for, or the last error.
                       type: string
                 observedGeneration:
-                  description: The last generation for which nothing was left to do.
+                  description: The last generation that was fully reconciled.
                   type: integer
                   format: int64
                 conditions:
@@ -469,7 +469,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -480,7 +480,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:
@@ -490,21 +490,21 @@ spec:
                       - reason
                       - message
                 image:
-                  description: The image that runs.
+                  description: The image that is running.
                   default: ""
                   type: string
                 obzones:
-                  description: Its zones.
+                  description: The cluster's zones.
                   default: []
                   type: array
                   items:
                     type: object
                     properties:
                       zone:
-                        description: Its OBZone.
+                        description: Name of the OBZone.
                         type: string
                       status:
-                        description: Its status.
+                        description: Status of the OBZone.
                         type: string
                     required:
                       - zone
@@ -517,10 +517,10 @@ spec:
                     type: object
                     properties:
                       name:
-                        description: Its name.
+                        description: Name of the setting.
                         type: string
                       value:
-                        description: Its value.
+                        description: Value of the setting.
                         type: string
                     required:
                       - name
@@ -550,7 +550,7 @@ spec:
         - name: Status
           type: string
           jsonPath: .status.status
-          description: What it is doing.
+          description: The object's current activity or state.
         - name: ClusterName
           jsonPath: .spec.clusterName
           type: string
@@ -562,24 +562,24 @@ spec:
         - name: Flow
           type: string
           jsonPath: .status.operationContext.name
-          description: The flow under way.
+          description: The flow in progress.
         - name: Task
           type: string
           jsonPath: .status.operationContext.task
-          description: Its current task.
+          description: The current task.
         - name: Retries
           type: integer
           jsonPath: .status.operationContext.failureRule.retryCount
-          description: Retries of the flow.
+          description: Number of retries of the flow.
           priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since its creation.
+          description: Time since creation.
       schema:
         openAPIV3Schema:
           type: object
-          description: A zone of a cluster. Its OBCluster creates it.
+          description: A zone of a cluster. Created by its OBCluster.
           required:
             - spec
           properties:
@@ -592,30 +592,30 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is wanted.
+              description: The desired state.
               type: object
               properties:
                 clusterName:
-                  description: The name of the cluster in the database; names of children begin with it.
+                  description: The name of the cluster in the database; also the prefix of child object names.
                   type: string
                 clusterId:
-                  description: Its number.
+                  description: Numeric ID of the cluster.
                   default: 0
                   type: integer
                   format: int64
                   minimum: 0
                 backupVolume:
-                  description: Mounted in each new server.
+                  description: Backup volume, mounted in each new server.
                   type: object
                   properties:
                     volume:
-                      description: A volume of a Pod.
+                      description: A Pod volume.
                       x-kubernetes-preserve-unknown-fields: true
                       type: object
                   required:
                     - volume
                 serviceAccount:
-                  description: The account of the Pods.
+                  description: The ServiceAccount of the Pods.
                   default: default
                   type: string
                 topology:
@@ -626,16 +626,16 @@ spec:
                       description: The name of the zone.
                       type: string
                     nodeSelector:
-                      description: As in a Pod.
+                      description: Node selector, as in a Pod spec.
                       type: object
                       additionalProperties:
                         type: string
                     affinity:
-                      description: As in a Pod.
+                      description: Affinity, as in a Pod spec.
                       x-kubernetes-preserve-unknown-fields: true
                       type: object
                     tolerations:
-                      description: As in a Pod.
+                      description: Tolerations, as in a Pod spec.
                       type: array
                       items:
                         description: A toleration.
@@ -645,24 +645,24 @@ spec:
                       description: Not supported.
                       type: string
                     replica:
-                      description: How many servers it has.
+                      description: Number of servers in the zone.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 200
                     observer:
-                      description: What each server is made of.
+                      description: Template for each server.
                       type: object
                       properties:
                         image:
-                          description: The image of OceanBase.
+                          description: The OceanBase container image.
                           type: string
                         resource:
-                          description: What the container gets.
+                          description: Compute resources of the container.
                           type: object
                           properties:
                             cpu:
-                              description: Processors.
+                              description: CPU.
                               x-kubernetes-preserve-unknown-fields: true
                             memory:
                               description: Memory.
@@ -670,42 +670,42 @@ spec:
                           required:
                             - memory
                         storage:
-                          description: Its volumes.
+                          description: The server's volumes.
                           type: object
                           properties:
                             dataStorage:
-                              description: For data.
+                              description: Volume for data.
                               type: object
                               properties:
                                 storageClass:
-                                  description: Changing it replaces one server after the other.
+                                  description: Storage class. Changing it replaces the servers one at a time.
                                   type: string
                                 size:
-                                  description: Its size.
+                                  description: Size of the volume.
                                   x-kubernetes-preserve-unknown-fields: true
                               required:
                                 - size
                             redoLogStorage:
-                              description: For the redo log.
+                              description: Volume for the redo log.
                               type: object
                               properties:
                                 storageClass:
-                                  description: Changing it replaces one server after the other.
+                                  description: Storage class. Changing it replaces the servers one at a time.
                                   type: string
                                 size:
-                                  description: Its size.
+                                  description: Size of the volume.
                                   x-kubernetes-preserve-unknown-fields: true
                               required:
                                 - size
                             logStorage:
-                              description: For log files.
+                              description: Volume for log files.
                               type: object
                               properties:
                                 storageClass:
-                                  description: Changing it replaces one server after the other.
+                                  description: Storage class. Changing it replaces the servers one at a time.
                                   type: string
                                 size:
-                                  description: Its size.
+                                  description: Size of the volume.
                                   x-kubernetes-preserve-unknown-fields: true
                               required:
                                 - size
@@ -714,7 +714,7 @@ spec:
                             - redoLogStorage
                             - logStorage
                         podFields:
-                          description: Further fields of new Pods, their labels and annotations.
+                          description: Additional fields, labels and annotations for new Pods.
                           x-kubernetes-preserve-unknown-fields: true
                           type: object
                       required:
@@ -722,18 +722,18 @@ spec:
                         - resource
                         - storage
                     monitor:
-                      description: A monitoring agent beside each new server.
+                      description: A monitoring sidecar for each new server.
                       type: object
                       properties:
                         image:
-                          description: The image of the agent.
+                          description: The agent's container image.
                           type: string
                         resource:
-                          description: What the container gets.
+                          description: Compute resources of the container.
                           type: object
                           properties:
                             cpu:
-                              description: Processors.
+                              description: CPU.
                               x-kubernetes-preserve-unknown-fields: true
                             memory:
                               description: Memory.
@@ -747,18 +747,18 @@ spec:
                     - zone
                     - replica
                 observerTemplate:
-                  description: What each server is made of.
+                  description: Template for each server.
                   type: object
                   properties:
                     image:
-                      description: The image of OceanBase.
+                      description: The OceanBase container image.
                       type: string
                     resource:
-                      description: What the container gets.
+                      description: Compute resources of the container.
                       type: object
                       properties:
                         cpu:
-                          description: Processors.
+                          description: CPU.
                           x-kubernetes-preserve-unknown-fields: true
                         memory:
                           description: Memory.
@@ -766,42 +766,42 @@ spec:
                       required:
                         - memory
                     storage:
-                      description: Its volumes.
+                      description: The server's volumes.
                       type: object
                       properties:
                         dataStorage:
-                          description: For data.
+                          description: Volume for data.
                           type: object
                           properties:
                             storageClass:
-                              description: Changing it replaces one server after the other.
+                              description: Storage class. Changing it replaces the servers one at a time.
                               type: string
                             size:
-                              description: Its size.
+                              description: Size of the volume.
                               x-kubernetes-preserve-unknown-fields: true
                           required:
                             - size
                         redoLogStorage:
-                          description: For the redo log.
+                          description: Volume for the redo log.
                           type: object
                           properties:
                             storageClass:
-                              description: Changing it replaces one server after the other.
+                              description: Storage class. Changing it replaces the servers one at a time.
                               type: string
                             size:
-                              description: Its size.
+                              description: Size of the volume.
                               x-kubernetes-preserve-unknown-fields: true
                           required:
                             - size
                         logStorage:
-                          description: For log files.
+                          description: Volume for log files.
                           type: object
                           properties:
                             storageClass:
-                              description: Changing it replaces one server after the other.
+                              description: Storage class. Changing it replaces the servers one at a time.
                               type: string
                             size:
-                              description: Its size.
+                              description: Size of the volume.
                               x-kubernetes-preserve-unknown-fields: true
                           required:
                             - size
@@ -810,7 +810,7 @@ spec:
                         - redoLogStorage
                         - logStorage
                     podFields:
-                      description: Further fields of new Pods, their labels and annotations.
+                      description: Additional fields, labels and annotations for new Pods.
                       x-kubernetes-preserve-unknown-fields: true
                       type: object
                   required:
@@ -818,18 +818,18 @@ spec:
                     - resource
                     - storage
                 monitorTemplate:
-                  description: A monitoring agent beside each new server.
+                  description: A monitoring sidecar for each new server.
                   type: object
                   properties:
                     image:
-                      description: The image of the agent.
+                      description: The agent's container image.
                       type: string
                     resource:
-                      description: What the container gets.
+                      description: Compute resources of the container.
                       type: object
                       properties:
                         cpu:
-                          description: Processors.
+                          description: CPU.
                           x-kubernetes-preserve-unknown-fields: true
                         memory:
                           description: Memory.
@@ -844,29 +844,29 @@ spec:
                 - topology
                 - observerTemplate
             status:
-              description: How far it is.
+              description: The observed state.
               type: object
               properties:
                 status:
-                  description: What the object is doing, or has come to.
+                  description: The object's current activity or state.
                   type: string
                 operationContext:
-                  description: The flow under way. Absent when there is none.
+                  description: The flow in progress. Absent when there is none.
                   type: object
                   properties:
                     name:
                       description: Name of the flow.
                       type: string
                     tasks:
-                      description: Its tasks, in order.
+                      description: The flow's tasks, in order.
                       type: array
                       items:
                         type: string
                     task:
-                      description: The current task; empty before the first.
+                      description: The current task; empty before the first task starts.
                       type: string
                     idx:
-                      description: How many tasks have begun.
+                      description: Number of tasks that have started.
                       type: integer
                       format: int64
                     taskStatus:
@@ -876,10 +876,10 @@ spec:
                       description: Changes with each series of attempts.
                       type: string
                     targetStatus:
-                      description: The status after the flow.
+                      description: The status after the flow succeeds.
                       type: string
                     failureRule:
-                      description: What follows a failure.
+                      description: What happens after a failure.
                       type: object
                       properties:
                         failureStrategy:
@@ -889,19 +889,19 @@ spec:
                           description: The status after a failure.
                           type: string
                         retryCount:
-                          description: Retries of this run of the flow.
+                          description: Number of retries in this run of the flow.
                           type: integer
                           format: int64
                         maxRetry:
-                          description: Retries after which the flow is archived.
+                          description: Number of retries after which the flow is archived.
                           type: integer
                           format: int64
                     flowRun:
-                      description: Counts the flows of the workflow.
+                      description: Sequence number of this flow run within the workflow.
                       type: integer
                       format: int64
                     plan:
-                      description: What the flow has decided, as JSON of at most 4 KiB.
+                      description: The flow's plan, as JSON of at most 4 KiB.
                       type: string
                     items:
                       description: The items of a fan-out.
@@ -910,31 +910,31 @@ spec:
                         type: object
                         properties:
                           name:
-                            description: The item.
+                            description: Name of the item.
                             type: string
                           task:
-                            description: Its current task.
+                            description: The item's current task.
                             type: string
                           taskStatus:
-                            description: How far it is.
+                            description: Progress of the item.
                             type: string
                         required:
                           - name
                           - task
                           - taskStatus
                     since:
-                      description: When the task began.
+                      description: When the task started.
                       type: string
                       format: date-time
                     deadline:
-                      description: When the task fails unless it is done. Absent while the deadline stands still.
+                      description: When the task fails if it has not finished. Absent while the deadline clock is stopped.
                       type: string
                       format: date-time
                     message:
-                      description: What is waited for, or the last error.
+                      description: What the task is waiting for, or the last error.
                       type: string
                 observedGeneration:
-                  description: The last generation for which nothing was left to do.
+                  description: The last generation that was fully reconciled.
                   type: integer
                   format: int64
                 conditions:
@@ -958,7 +958,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -969,7 +969,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:
@@ -979,21 +979,21 @@ spec:
                       - reason
                       - message
                 image:
-                  description: The image that runs.
+                  description: The image that is running.
                   default: ""
                   type: string
                 observers:
-                  description: Its servers.
+                  description: The zone's servers.
                   default: []
                   type: array
                   items:
                     type: object
                     properties:
                       server:
-                        description: Its address.
+                        description: Address of the server.
                         type: string
                       status:
-                        description: Its status.
+                        description: Status of the server.
                         type: string
                     required:
                       - server
@@ -1023,7 +1023,7 @@ spec:
         - name: Status
           type: string
           jsonPath: .status.status
-          description: What it is doing.
+          description: The object's current activity or state.
         - name: PodIP
           jsonPath: .status.podIp
           type: string
@@ -1035,24 +1035,24 @@ spec:
         - name: Flow
           type: string
           jsonPath: .status.operationContext.name
-          description: The flow under way.
+          description: The flow in progress.
         - name: Task
           type: string
           jsonPath: .status.operationContext.task
-          description: Its current task.
+          description: The current task.
         - name: Retries
           type: integer
           jsonPath: .status.operationContext.failureRule.retryCount
-          description: Retries of the flow.
+          description: Number of retries of the flow.
           priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since its creation.
+          description: Time since creation.
       schema:
         openAPIV3Schema:
           type: object
-          description: A server with its Pod and volumes. Its OBZone creates it.
+          description: A server with its Pod and volumes. Created by its OBZone.
           required:
             - spec
           properties:
@@ -1065,46 +1065,46 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is wanted.
+              description: The desired state.
               type: object
               properties:
                 clusterName:
-                  description: The name of the cluster in the database; names of children begin with it.
+                  description: The name of the cluster in the database; also the prefix of child object names.
                   type: string
                 clusterId:
-                  description: Its number.
+                  description: Numeric ID of the cluster.
                   default: 0
                   type: integer
                   format: int64
                   minimum: 0
                 backupVolume:
-                  description: Mounted in each new server.
+                  description: Backup volume, mounted in each new server.
                   type: object
                   properties:
                     volume:
-                      description: A volume of a Pod.
+                      description: A Pod volume.
                       x-kubernetes-preserve-unknown-fields: true
                       type: object
                   required:
                     - volume
                 serviceAccount:
-                  description: The account of the Pods.
+                  description: The ServiceAccount of the Pods.
                   default: default
                   type: string
                 zone:
                   description: The name of the zone.
                   type: string
                 nodeSelector:
-                  description: As in a Pod.
+                  description: Node selector, as in a Pod spec.
                   type: object
                   additionalProperties:
                     type: string
                 affinity:
-                  description: As in a Pod.
+                  description: Affinity, as in a Pod spec.
                   x-kubernetes-preserve-unknown-fields: true
                   type: object
                 tolerations:
-                  description: As in a Pod.
+                  description: Tolerations, as in a Pod spec.
                   type: array
                   items:
                     description: A toleration.
@@ -1114,18 +1114,18 @@ spec:
                   description: Not supported.
                   type: string
                 observerTemplate:
-                  description: What each server is made of.
+                  description: Template for each server.
                   type: object
                   properties:
                     image:
-                      description: The image of OceanBase.
+                      description: The OceanBase container image.
                       type: string
                     resource:
-                      description: What the container gets.
+                      description: Compute resources of the container.
                       type: object
                       properties:
                         cpu:
-                          description: Processors.
+                          description: CPU.
                           x-kubernetes-preserve-unknown-fields: true
                         memory:
                           description: Memory.
@@ -1133,42 +1133,42 @@ spec:
                       required:
                         - memory
                     storage:
-                      description: Its volumes.
+                      description: The server's volumes.
                       type: object
                       properties:
                         dataStorage:
-                          description: For data.
+                          description: Volume for data.
                           type: object
                           properties:
                             storageClass:
-                              description: Changing it replaces one server after the other.
+                              description: Storage class. Changing it replaces the servers one at a time.
                               type: string
                             size:
-                              description: Its size.
+                              description: Size of the volume.
                               x-kubernetes-preserve-unknown-fields: true
                           required:
                             - size
                         redoLogStorage:
-                          description: For the redo log.
+                          description: Volume for the redo log.
                           type: object
                           properties:
                             storageClass:
-                              description: Changing it replaces one server after the other.
+                              description: Storage class. Changing it replaces the servers one at a time.
                               type: string
                             size:
-                              description: Its size.
+                              description: Size of the volume.
                               x-kubernetes-preserve-unknown-fields: true
                           required:
                             - size
                         logStorage:
-                          description: For log files.
+                          description: Volume for log files.
                           type: object
                           properties:
                             storageClass:
-                              description: Changing it replaces one server after the other.
+                              description: Storage class. Changing it replaces the servers one at a time.
                               type: string
                             size:
-                              description: Its size.
+                              description: Size of the volume.
                               x-kubernetes-preserve-unknown-fields: true
                           required:
                             - size
@@ -1177,7 +1177,7 @@ spec:
                         - redoLogStorage
                         - logStorage
                     podFields:
-                      description: Further fields of new Pods, their labels and annotations.
+                      description: Additional fields, labels and annotations for new Pods.
                       x-kubernetes-preserve-unknown-fields: true
                       type: object
                   required:
@@ -1185,18 +1185,18 @@ spec:
                     - resource
                     - storage
                 monitorTemplate:
-                  description: A monitoring agent beside each new server.
+                  description: A monitoring sidecar for each new server.
                   type: object
                   properties:
                     image:
-                      description: The image of the agent.
+                      description: The agent's container image.
                       type: string
                     resource:
-                      description: What the container gets.
+                      description: Compute resources of the container.
                       type: object
                       properties:
                         cpu:
-                          description: Processors.
+                          description: CPU.
                           x-kubernetes-preserve-unknown-fields: true
                         memory:
                           description: Memory.
@@ -1211,29 +1211,29 @@ spec:
                 - zone
                 - observerTemplate
             status:
-              description: How far it is.
+              description: The observed state.
               type: object
               properties:
                 status:
-                  description: What the object is doing, or has come to.
+                  description: The object's current activity or state.
                   type: string
                 operationContext:
-                  description: The flow under way. Absent when there is none.
+                  description: The flow in progress. Absent when there is none.
                   type: object
                   properties:
                     name:
                       description: Name of the flow.
                       type: string
                     tasks:
-                      description: Its tasks, in order.
+                      description: The flow's tasks, in order.
                       type: array
                       items:
                         type: string
                     task:
-                      description: The current task; empty before the first.
+                      description: The current task; empty before the first task starts.
                       type: string
                     idx:
-                      description: How many tasks have begun.
+                      description: Number of tasks that have started.
                       type: integer
                       format: int64
                     taskStatus:
@@ -1243,10 +1243,10 @@ spec:
                       description: Changes with each series of attempts.
                       type: string
                     targetStatus:
-                      description: The status after the flow.
+                      description: The status after the flow succeeds.
                       type: string
                     failureRule:
-                      description: What follows a failure.
+                      description: What happens after a failure.
                       type: object
                       properties:
                         failureStrategy:
@@ -1256,19 +1256,19 @@ spec:
                           description: The status after a failure.
                           type: string
                         retryCount:
-                          description: Retries of this run of the flow.
+                          description: Number of retries in this run of the flow.
                           type: integer
                           format: int64
                         maxRetry:
-                          description: Retries after which the flow is archived.
+                          description: Number of retries after which the flow is archived.
                           type: integer
                           format: int64
                     flowRun:
-                      description: Counts the flows of the workflow.
+                      description: Sequence number of this flow run within the workflow.
                       type: integer
                       format: int64
                     plan:
-                      description: What the flow has decided, as JSON of at most 4 KiB.
+                      description: The flow's plan, as JSON of at most 4 KiB.
                       type: string
                     items:
                       description: The items of a fan-out.
@@ -1277,31 +1277,31 @@ spec:
                         type: object
                         properties:
                           name:
-                            description: The item.
+                            description: Name of the item.
                             type: string
                           task:
-                            description: Its current task.
+                            description: The item's current task.
                             type: string
                           taskStatus:
-                            description: How far it is.
+                            description: Progress of the item.
                             type: string
                         required:
                           - name
                           - task
                           - taskStatus
                     since:
-                      description: When the task began.
+                      description: When the task started.
                       type: string
                       format: date-time
                     deadline:
-                      description: When the task fails unless it is done. Absent while the deadline stands still.
+                      description: When the task fails if it has not finished. Absent while the deadline clock is stopped.
                       type: string
                       format: date-time
                     message:
-                      description: What is waited for, or the last error.
+                      description: What the task is waiting for, or the last error.
                       type: string
                 observedGeneration:
-                  description: The last generation for which nothing was left to do.
+                  description: The last generation that was fully reconciled.
                   type: integer
                   format: int64
                 conditions:
@@ -1325,7 +1325,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -1336,7 +1336,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:
@@ -1346,33 +1346,33 @@ spec:
                       - reason
                       - message
                 image:
-                  description: The image that runs.
+                  description: The image that is running.
                   default: ""
                   type: string
                 podPhase:
-                  description: The phase of its Pod.
+                  description: Phase of the server's Pod.
                   default: ""
                   type: string
                 ready:
-                  description: Whether its Pod is ready.
+                  description: Whether the server's Pod is ready.
                   default: false
                   type: boolean
                 podIp:
-                  description: The last address of its Pod.
+                  description: Last known IP address of the Pod.
                   default: ""
                   type: string
                 serviceIp:
-                  description: The address of its Service, if it has one.
+                  description: IP address of the server's Service, if it has one.
                   type: string
                 nodeIp:
-                  description: The address of its node.
+                  description: IP address of the node.
                   default: ""
                   type: string
                 nodeName:
-                  description: Its node.
+                  description: Name of the node.
                   type: string
                 obStatus:
-                  description: What the database says of it.
+                  description: Status of the server as reported by the database.
                   type: string
 ---
 apiVersion: apiextensions.k8s.io/v1
@@ -1399,7 +1399,7 @@ spec:
         - name: Status
           type: string
           jsonPath: .status.status
-          description: What it is doing.
+          description: The object's current activity or state.
         - name: ClusterName
           jsonPath: .spec.clusterName
           type: string
@@ -1415,24 +1415,24 @@ spec:
         - name: Flow
           type: string
           jsonPath: .status.operationContext.name
-          description: The flow under way.
+          description: The flow in progress.
         - name: Task
           type: string
           jsonPath: .status.operationContext.task
-          description: Its current task.
+          description: The current task.
         - name: Retries
           type: integer
           jsonPath: .status.operationContext.failureRule.retryCount
-          description: Retries of the flow.
+          description: Number of retries of the flow.
           priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since its creation.
+          description: Time since creation.
       schema:
         openAPIV3Schema:
           type: object
-          description: A parameter that is kept at a value. Its OBCluster creates it.
+          description: A database parameter that is kept at a given value. Created by its OBCluster.
           required:
             - spec
           properties:
@@ -1445,14 +1445,14 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is wanted.
+              description: The desired state.
               type: object
               properties:
                 clusterName:
-                  description: The name of the cluster in the database; names of children begin with it.
+                  description: The name of the cluster in the database; also the prefix of child object names.
                   type: string
                 clusterId:
-                  description: Its number.
+                  description: Numeric ID of the cluster.
                   default: 0
                   type: integer
                   format: int64
@@ -1465,14 +1465,14 @@ spec:
                   type: integer
                   format: int64
                 parameter:
-                  description: What is wanted.
+                  description: The parameter and its desired value.
                   type: object
                   properties:
                     name:
-                      description: Its name.
+                      description: Name of the setting.
                       type: string
                     value:
-                      description: Its value.
+                      description: Value of the setting.
                       type: string
                   required:
                     - name
@@ -1481,29 +1481,29 @@ spec:
                 - clusterName
                 - parameter
             status:
-              description: How far it is.
+              description: The observed state.
               type: object
               properties:
                 status:
-                  description: What the object is doing, or has come to.
+                  description: The object's current activity or state.
                   type: string
                 operationContext:
-                  description: The flow under way. Absent when there is none.
+                  description: The flow in progress. Absent when there is none.
                   type: object
                   properties:
                     name:
                       description: Name of the flow.
                       type: string
                     tasks:
-                      description: Its tasks, in order.
+                      description: The flow's tasks, in order.
                       type: array
                       items:
                         type: string
                     task:
-                      description: The current task; empty before the first.
+                      description: The current task; empty before the first task starts.
                       type: string
                     idx:
-                      description: How many tasks have begun.
+                      description: Number of tasks that have started.
                       type: integer
                       format: int64
                     taskStatus:
@@ -1513,10 +1513,10 @@ spec:
                       description: Changes with each series of attempts.
                       type: string
                     targetStatus:
-                      description: The status after the flow.
+                      description: The status after the flow succeeds.
                       type: string
                     failureRule:
-                      description: What follows a failure.
+                      description: What happens after a failure.
                       type: object
                       properties:
                         failureStrategy:
@@ -1526,19 +1526,19 @@ spec:
                           description: The status after a failure.
                           type: string
                         retryCount:
-                          description: Retries of this run of the flow.
+                          description: Number of retries in this run of the flow.
                           type: integer
                           format: int64
                         maxRetry:
-                          description: Retries after which the flow is archived.
+                          description: Number of retries after which the flow is archived.
                           type: integer
                           format: int64
                     flowRun:
-                      description: Counts the flows of the workflow.
+                      description: Sequence number of this flow run within the workflow.
                       type: integer
                       format: int64
                     plan:
-                      description: What the flow has decided, as JSON of at most 4 KiB.
+                      description: The flow's plan, as JSON of at most 4 KiB.
                       type: string
                     items:
                       description: The items of a fan-out.
@@ -1547,31 +1547,31 @@ spec:
                         type: object
                         properties:
                           name:
-                            description: The item.
+                            description: Name of the item.
                             type: string
                           task:
-                            description: Its current task.
+                            description: The item's current task.
                             type: string
                           taskStatus:
-                            description: How far it is.
+                            description: Progress of the item.
                             type: string
                         required:
                           - name
                           - task
                           - taskStatus
                     since:
-                      description: When the task began.
+                      description: When the task started.
                       type: string
                       format: date-time
                     deadline:
-                      description: When the task fails unless it is done. Absent while the deadline stands still.
+                      description: When the task fails if it has not finished. Absent while the deadline clock is stopped.
                       type: string
                       format: date-time
                     message:
-                      description: What is waited for, or the last error.
+                      description: What the task is waiting for, or the last error.
                       type: string
                 observedGeneration:
-                  description: The last generation for which nothing was left to do.
+                  description: The last generation that was fully reconciled.
                   type: integer
                   format: int64
                 conditions:
@@ -1595,7 +1595,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -1606,7 +1606,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:
@@ -1616,17 +1616,17 @@ spec:
                       - reason
                       - message
                 parameter:
-                  description: Its value on each server.
+                  description: The parameter's value on each server.
                   default: []
                   type: array
                   items:
                     type: object
                     properties:
                       name:
-                        description: Its name.
+                        description: Name of the setting.
                         type: string
                       value:
-                        description: Its value.
+                        description: Value of the setting.
                         type: string
                       zone:
                         description: The zone.
@@ -1664,7 +1664,7 @@ spec:
         - name: Status
           type: string
           jsonPath: .status.status
-          description: What it is doing.
+          description: The object's current activity or state.
         - name: tenantName
           jsonPath: .spec.tenantName
           type: string
@@ -1680,20 +1680,20 @@ spec:
         - name: Flow
           type: string
           jsonPath: .status.operationContext.name
-          description: The flow under way.
+          description: The flow in progress.
         - name: Task
           type: string
           jsonPath: .status.operationContext.task
-          description: Its current task.
+          description: The current task.
         - name: Retries
           type: integer
           jsonPath: .status.operationContext.failureRule.retryCount
-          description: Retries of the flow.
+          description: Number of retries of the flow.
           priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since its creation.
+          description: Time since creation.
       schema:
         openAPIV3Schema:
           type: object
@@ -1710,38 +1710,38 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is wanted.
+              description: The desired state.
               type: object
               properties:
                 obcluster:
                   description: The OBCluster, in the same namespace.
                   type: string
                 tenantName:
-                  description: Its name in the database.
+                  description: The tenant's name in the database.
                   pattern: ^[_a-zA-Z][_a-zA-Z0-9]{0,127}$
                   type: string
                 unitNum:
-                  description: Units in each zone.
+                  description: Number of units in each zone.
                   type: integer
                   format: int64
                   minimum: 1
                 forceDelete:
-                  description: Drop it without the recycle bin.
+                  description: Drop the tenant without using the recycle bin.
                   default: false
                   type: boolean
                 charset:
-                  description: Its character set.
+                  description: The tenant's character set.
                   default: utf8mb4
                   type: string
                 collate:
-                  description: Its collation, at its creation.
+                  description: The tenant's collation; applies only at creation.
                   type: string
                 connectWhiteList:
-                  description: Who may connect.
+                  description: Client addresses that are allowed to connect.
                   default: "%"
                   type: string
                 pools:
-                  description: Its resources, by zone.
+                  description: The tenant's resource pools, by zone.
                   minItems: 1
                   type: array
                   items:
@@ -1751,7 +1751,7 @@ spec:
                         description: The zone.
                         type: string
                       priority:
-                        description: Leaders are in the zones of the highest.
+                        description: Leaders are placed in the zones with the highest priority.
                         default: 1
                         type: integer
                         format: int64
@@ -1763,7 +1763,7 @@ spec:
                             description: Full or Readonly.
                             type: string
                           replica:
-                            description: How many replicas.
+                            description: Number of replicas.
                             type: integer
                             format: int64
                           isActive:
@@ -1778,28 +1778,28 @@ spec:
                         type: object
                         properties:
                           maxCPU:
-                            description: Most processors.
+                            description: Maximum CPU.
                             x-kubernetes-preserve-unknown-fields: true
                           memorySize:
                             description: Memory.
                             x-kubernetes-preserve-unknown-fields: true
                           minCPU:
-                            description: Fewest processors.
+                            description: Minimum CPU.
                             x-kubernetes-preserve-unknown-fields: true
                           maxIops:
-                            description: Most operations a second.
+                            description: Maximum IOPS.
                             type: integer
                             format: int64
                           minIops:
-                            description: Fewest operations a second.
+                            description: Minimum IOPS.
                             type: integer
                             format: int64
                           iopsWeight:
-                            description: Its share of the disk.
+                            description: Relative share of disk I/O.
                             type: integer
                             format: int64
                           logDiskSize:
-                            description: Room for its log.
+                            description: Size of the log disk.
                             x-kubernetes-preserve-unknown-fields: true
                         required:
                           - maxCPU
@@ -1808,7 +1808,7 @@ spec:
                       - zone
                       - resource
                 tenantRole:
-                  description: PRIMARY or STANDBY, at its creation. The status says what it is now.
+                  description: PRIMARY or STANDBY; applies only at creation. The status shows the current role.
                   default: PRIMARY
                   type: string
                 source:
@@ -1816,24 +1816,24 @@ spec:
                   type: object
                   properties:
                     tenant:
-                      description: The OBTenant of its primary.
+                      description: The OBTenant of the primary.
                       type: string
                     restore:
                       description: Not supported.
                       x-kubernetes-preserve-unknown-fields: true
                       type: object
                 credentials:
-                  description: Secrets with the key `password`.
+                  description: Names of Secrets with the key `password`.
                   type: object
                   properties:
                     root:
-                      description: Of root.
+                      description: Secret for root.
                       type: string
                     standbyRo:
-                      description: Of the user that standbys read the log as.
+                      description: Secret for the user that standbys use to read the log.
                       type: string
                 scenario:
-                  description: Accepted, without effect.
+                  description: Accepted but ignored.
                   type: string
                 parameters:
                   description: Not supported.
@@ -1842,10 +1842,10 @@ spec:
                     type: object
                     properties:
                       name:
-                        description: Its name.
+                        description: Name of the setting.
                         type: string
                       value:
-                        description: Its value.
+                        description: Value of the setting.
                         type: string
                     required:
                       - name
@@ -1857,10 +1857,10 @@ spec:
                     type: object
                     properties:
                       name:
-                        description: Its name.
+                        description: Name of the setting.
                         type: string
                       value:
-                        description: Its value.
+                        description: Value of the setting.
                         type: string
                     required:
                       - name
@@ -1871,29 +1871,29 @@ spec:
                 - unitNum
                 - pools
             status:
-              description: How far it is.
+              description: The observed state.
               type: object
               properties:
                 status:
-                  description: What the object is doing, or has come to.
+                  description: The object's current activity or state.
                   type: string
                 operationContext:
-                  description: The flow under way. Absent when there is none.
+                  description: The flow in progress. Absent when there is none.
                   type: object
                   properties:
                     name:
                       description: Name of the flow.
                       type: string
                     tasks:
-                      description: Its tasks, in order.
+                      description: The flow's tasks, in order.
                       type: array
                       items:
                         type: string
                     task:
-                      description: The current task; empty before the first.
+                      description: The current task; empty before the first task starts.
                       type: string
                     idx:
-                      description: How many tasks have begun.
+                      description: Number of tasks that have started.
                       type: integer
                       format: int64
                     taskStatus:
@@ -1903,10 +1903,10 @@ spec:
                       description: Changes with each series of attempts.
                       type: string
                     targetStatus:
-                      description: The status after the flow.
+                      description: The status after the flow succeeds.
                       type: string
                     failureRule:
-                      description: What follows a failure.
+                      description: What happens after a failure.
                       type: object
                       properties:
                         failureStrategy:
@@ -1916,19 +1916,19 @@ spec:
                           description: The status after a failure.
                           type: string
                         retryCount:
-                          description: Retries of this run of the flow.
+                          description: Number of retries in this run of the flow.
                           type: integer
                           format: int64
                         maxRetry:
-                          description: Retries after which the flow is archived.
+                          description: Number of retries after which the flow is archived.
                           type: integer
                           format: int64
                     flowRun:
-                      description: Counts the flows of the workflow.
+                      description: Sequence number of this flow run within the workflow.
                       type: integer
                       format: int64
                     plan:
-                      description: What the flow has decided, as JSON of at most 4 KiB.
+                      description: The flow's plan, as JSON of at most 4 KiB.
                       type: string
                     items:
                       description: The items of a fan-out.
@@ -1937,31 +1937,31 @@ spec:
                         type: object
                         properties:
                           name:
-                            description: The item.
+                            description: Name of the item.
                             type: string
                           task:
-                            description: Its current task.
+                            description: The item's current task.
                             type: string
                           taskStatus:
-                            description: How far it is.
+                            description: Progress of the item.
                             type: string
                         required:
                           - name
                           - task
                           - taskStatus
                     since:
-                      description: When the task began.
+                      description: When the task started.
                       type: string
                       format: date-time
                     deadline:
-                      description: When the task fails unless it is done. Absent while the deadline stands still.
+                      description: When the task fails if it has not finished. Absent while the deadline clock is stopped.
                       type: string
                       format: date-time
                     message:
-                      description: What is waited for, or the last error.
+                      description: What the task is waiting for, or the last error.
                       type: string
                 observedGeneration:
-                  description: The last generation for which nothing was left to do.
+                  description: The last generation that was fully reconciled.
                   type: integer
                   format: int64
                 conditions:
@@ -1985,7 +1985,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -1996,7 +1996,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:
@@ -2006,7 +2006,7 @@ spec:
                       - reason
                       - message
                 resourcePool:
-                  description: Its pools in the database.
+                  description: The tenant's resource pools in the database.
                   default: []
                   type: array
                   items:
@@ -2016,7 +2016,7 @@ spec:
                         description: The zone.
                         type: string
                       unitNum:
-                        description: How many units.
+                        description: Number of units.
                         type: integer
                         format: int64
                       unitConfig:
@@ -2024,28 +2024,28 @@ spec:
                         type: object
                         properties:
                           maxCPU:
-                            description: Most processors.
+                            description: Maximum CPU.
                             x-kubernetes-preserve-unknown-fields: true
                           memorySize:
                             description: Memory.
                             x-kubernetes-preserve-unknown-fields: true
                           minCPU:
-                            description: Fewest processors.
+                            description: Minimum CPU.
                             x-kubernetes-preserve-unknown-fields: true
                           maxIops:
-                            description: Most operations a second.
+                            description: Maximum IOPS.
                             type: integer
                             format: int64
                           minIops:
-                            description: Fewest operations a second.
+                            description: Minimum IOPS.
                             type: integer
                             format: int64
                           iopsWeight:
-                            description: Its share of the disk.
+                            description: Relative share of disk I/O.
                             type: integer
                             format: int64
                           logDiskSize:
-                            description: Room for its log.
+                            description: Size of the log disk.
                             x-kubernetes-preserve-unknown-fields: true
                         required:
                           - maxCPU
@@ -2058,7 +2058,7 @@ spec:
                             description: Full or Readonly.
                             type: string
                           replica:
-                            description: How many replicas.
+                            description: Number of replicas.
                             type: integer
                             format: int64
                           isActive:
@@ -2082,27 +2082,27 @@ spec:
                       - type
                       - units
                 tenantRecordInfo:
-                  description: What the database says of it.
+                  description: The tenant as reported by the database.
                   type: object
                   properties:
                     tenantID:
-                      description: Its number.
+                      description: Numeric ID of the tenant.
                       type: integer
                       format: int64
                     primaryZone:
-                      description: Where its leaders are.
+                      description: Zones that hold the tenant's leaders.
                       type: string
                     locality:
-                      description: Where its replicas are.
+                      description: Placement of the tenant's replicas.
                       type: string
                     poolList:
-                      description: Its pools.
+                      description: The tenant's resource pools.
                       type: string
                     connectWhiteList:
-                      description: Who may connect.
+                      description: Client addresses that are allowed to connect.
                       type: string
                     charset:
-                      description: Its character set.
+                      description: The tenant's character set.
                       type: string
                   required:
                     - tenantID
@@ -2110,17 +2110,17 @@ spec:
                     - locality
                     - poolList
                 tenantRole:
-                  description: Its role in the database.
+                  description: The tenant's current role in the database.
                   type: string
                 credentials:
-                  description: Secrets with the key `password`.
+                  description: Names of Secrets with the key `password`.
                   type: object
                   properties:
                     root:
-                      description: Of root.
+                      description: Secret for root.
                       type: string
                     standbyRo:
-                      description: Of the user that standbys read the log as.
+                      description: Secret for the user that standbys use to read the log.
                       type: string
 ---
 apiVersion: apiextensions.k8s.io/v1
@@ -2147,7 +2147,7 @@ spec:
         - name: Status
           type: string
           jsonPath: .status.status
-          description: What it is doing.
+          description: The object's current activity or state.
         - name: Type
           jsonPath: .spec.type
           type: string
@@ -2159,24 +2159,24 @@ spec:
         - name: Flow
           type: string
           jsonPath: .status.operationContext.name
-          description: The flow under way.
+          description: The flow in progress.
         - name: Task
           type: string
           jsonPath: .status.operationContext.task
-          description: Its current task.
+          description: The current task.
         - name: Retries
           type: integer
           jsonPath: .status.operationContext.failureRule.retryCount
-          description: Retries of the flow.
+          description: Number of retries of the flow.
           priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since its creation.
+          description: Time since creation.
       schema:
         openAPIV3Schema:
           type: object
-          description: One operation on tenants of its namespace.
+          description: A one-time operation on tenants in the same namespace.
           required:
             - spec
           properties:
@@ -2189,7 +2189,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is wanted.
+              description: The desired state.
               x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: the spec cannot be changed; create another object
@@ -2234,34 +2234,34 @@ spec:
                     - tenant
                     - secretRef
                 force:
-                  description: Fail over although the primary is alive.
+                  description: Fail over even if the primary is alive.
                   type: boolean
               required:
                 - type
             status:
-              description: How far it is.
+              description: The observed state.
               type: object
               properties:
                 status:
-                  description: What the object is doing, or has come to.
+                  description: The object's current activity or state.
                   type: string
                 operationContext:
-                  description: The flow under way. Absent when there is none.
+                  description: The flow in progress. Absent when there is none.
                   type: object
                   properties:
                     name:
                       description: Name of the flow.
                       type: string
                     tasks:
-                      description: Its tasks, in order.
+                      description: The flow's tasks, in order.
                       type: array
                       items:
                         type: string
                     task:
-                      description: The current task; empty before the first.
+                      description: The current task; empty before the first task starts.
                       type: string
                     idx:
-                      description: How many tasks have begun.
+                      description: Number of tasks that have started.
                       type: integer
                       format: int64
                     taskStatus:
@@ -2271,10 +2271,10 @@ spec:
                       description: Changes with each series of attempts.
                       type: string
                     targetStatus:
-                      description: The status after the flow.
+                      description: The status after the flow succeeds.
                       type: string
                     failureRule:
-                      description: What follows a failure.
+                      description: What happens after a failure.
                       type: object
                       properties:
                         failureStrategy:
@@ -2284,19 +2284,19 @@ spec:
                           description: The status after a failure.
                           type: string
                         retryCount:
-                          description: Retries of this run of the flow.
+                          description: Number of retries in this run of the flow.
                           type: integer
                           format: int64
                         maxRetry:
-                          description: Retries after which the flow is archived.
+                          description: Number of retries after which the flow is archived.
                           type: integer
                           format: int64
                     flowRun:
-                      description: Counts the flows of the workflow.
+                      description: Sequence number of this flow run within the workflow.
                       type: integer
                       format: int64
                     plan:
-                      description: What the flow has decided, as JSON of at most 4 KiB.
+                      description: The flow's plan, as JSON of at most 4 KiB.
                       type: string
                     items:
                       description: The items of a fan-out.
@@ -2305,31 +2305,31 @@ spec:
                         type: object
                         properties:
                           name:
-                            description: The item.
+                            description: Name of the item.
                             type: string
                           task:
-                            description: Its current task.
+                            description: The item's current task.
                             type: string
                           taskStatus:
-                            description: How far it is.
+                            description: Progress of the item.
                             type: string
                         required:
                           - name
                           - task
                           - taskStatus
                     since:
-                      description: When the task began.
+                      description: When the task started.
                       type: string
                       format: date-time
                     deadline:
-                      description: When the task fails unless it is done. Absent while the deadline stands still.
+                      description: When the task fails if it has not finished. Absent while the deadline clock is stopped.
                       type: string
                       format: date-time
                     message:
-                      description: What is waited for, or the last error.
+                      description: What the task is waiting for, or the last error.
                       type: string
                 observedGeneration:
-                  description: The last generation for which nothing was left to do.
+                  description: The last generation that was fully reconciled.
                   type: integer
                   format: int64
                 conditions:
@@ -2353,7 +2353,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -2364,7 +2364,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:
@@ -2406,28 +2406,28 @@ spec:
         - name: Status
           type: string
           jsonPath: .status.status
-          description: What it is doing.
+          description: The object's current activity or state.
         - name: Type
           type: string
           jsonPath: .spec.type
-          description: What is asked for.
+          description: The requested action.
         - name: Target
           type: string
           jsonPath: .spec.targetResName
-          description: The object to steer.
+          description: The target object.
         - name: Message
           type: string
           jsonPath: .status.message
-          description: Why it was refused.
+          description: Why the rescue was rejected.
           priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since its creation.
+          description: Time since creation.
       schema:
         openAPIV3Schema:
           type: object
-          description: Asks, once, for something to be done about the flow of another object.
+          description: A one-time request to intervene in the flow of another object.
           required:
             - spec
           properties:
@@ -2440,34 +2440,34 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is wanted.
+              description: The desired state.
               x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: the spec cannot be changed; create another object
               type: object
               properties:
                 type:
-                  description: "What to do: retry, skip, reset, cancel, delete, ignore-deletion."
+                  description: "The action to perform: retry, skip, reset, cancel, delete, ignore-deletion."
                   maxLength: 253
                   type: string
                 targetKind:
-                  description: Kind of the object to steer.
+                  description: Kind of the target object.
                   maxLength: 253
                   type: string
                 targetResName:
-                  description: Its name, in the namespace of the rescue.
+                  description: Name of the target object, in the same namespace as the rescue.
                   maxLength: 253
                   type: string
                 targetStatus:
-                  description: "For reset: the status to go to."
+                  description: "For reset: the status to move to."
                   maxLength: 253
                   type: string
                 targetGV:
-                  description: Its group and version; only those of the operator are allowed.
+                  description: Group and version of the target; must be the operator's.
                   maxLength: 253
                   type: string
                 namespace:
-                  description: Its namespace; only that of the rescue is allowed.
+                  description: Namespace of the target; must be the namespace of the rescue.
                   maxLength: 253
                   type: string
               required:
@@ -2475,12 +2475,12 @@ spec:
                 - targetKind
                 - targetResName
             status:
-              description: How far it is.
+              description: The observed state.
               type: object
               properties:
                 status:
                   description: Successful or Failed. Both are final.
                   type: string
                 message:
-                  description: Why it was refused, or what is left to do.
+                  description: Why the rescue was rejected, or what remains to be done.
                   type: string

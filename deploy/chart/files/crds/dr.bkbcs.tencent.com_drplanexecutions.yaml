@@ -37,11 +37,11 @@ spec:
         - name: Progress
           type: string
           jsonPath: .status.summary.progress
-          description: Ended actions of all
+          description: Finished/total actions
         - name: Reason
           type: string
           jsonPath: .status.reason
-          description: Reason of the end
+          description: Reason for the result
         - name: Started
           type: date
           jsonPath: .status.startTime
@@ -49,7 +49,7 @@ spec:
         - name: Duration
           type: string
           jsonPath: .status.duration
-          description: Time it took
+          description: Elapsed time
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -57,7 +57,7 @@ spec:
         - name: Target
           type: string
           jsonPath: .spec.revertExecutionRef
-          description: Execution that is undone
+          description: Execution being undone
           priority: 1
         - name: Reverted-By
           type: string
@@ -67,12 +67,12 @@ spec:
         - name: Workflow-ID
           type: string
           jsonPath: .status.temporal.workflowId
-          description: Id of the run in Temporal
+          description: Temporal workflow ID
           priority: 1
         - name: Message
           type: string
           jsonPath: .status.message
-          description: What happened
+          description: Status message
           priority: 1
       selectableFields:
         - jsonPath: .spec.planRef
@@ -117,7 +117,7 @@ spec:
                   maxLength: 253
                   type: string
                 params:
-                  description: Parameters of this run; win over all others.
+                  description: Parameters of this run; they override all others.
                   maxItems: 1000
                   type: array
                   items:
@@ -130,23 +130,23 @@ spec:
                         maxLength: 253
                         type: string
                       type:
-                        description: "Type the value must have: string (default), number or boolean."
+                        description: "Type of the value: string (default), number or boolean."
                         enum:
                           - string
                           - number
                           - boolean
                         type: string
                       required:
-                        description: Whether a non-empty value must be there when the run starts (default false).
+                        description: Whether a non-empty value is required when the run starts (default false).
                         type: boolean
                       default:
-                        description: Value used where no higher level gives one.
+                        description: Value used if no higher level sets one.
                         x-kubernetes-preserve-unknown-fields: true
                       value:
-                        description: Value given at this level; wins over default. An entry with neither overrides nothing.
+                        description: Value set at this level; overrides default. An entry with neither overrides nothing.
                         x-kubernetes-preserve-unknown-fields: true
                       valueFrom:
-                        description: Takes the value from an object of the cluster, once, before the run starts, as the identity of its actions. In a plan, a stage reference or an execution; excludes value.
+                        description: Reads the value from a cluster object, once before the run starts, as the actions' identity. Allowed in a plan, a stage reference or an execution; not with value.
                         type: object
                         properties:
                           manifestRef:
@@ -164,24 +164,24 @@ spec:
                                 maxLength: 253
                                 type: string
                               namespace:
-                                description: "Namespace of the object (default: the plan's). Placeholders are filled in."
+                                description: "Namespace of the object (default: the plan's). May contain placeholders."
                                 maxLength: 1024
                                 type: string
                               name:
-                                description: Name of the object; excludes labelSelector. Placeholders are filled in.
+                                description: Name of the object; not with labelSelector. May contain placeholders.
                                 maxLength: 1024
                                 type: string
                               labelSelector:
-                                description: Label selector such as app=shop,tier=db. Placeholders are filled in.
+                                description: Label selector such as app=shop,tier=db. May contain placeholders.
                                 maxLength: 4096
                                 type: string
                               jsonPath:
-                                description: Path of the value as kubectl knows it, such as {.spec.replicas}.
+                                description: kubectl JSONPath of the value, such as {.spec.replicas}.
                                 minLength: 1
                                 maxLength: 1024
                                 type: string
                               select:
-                                description: "Which of several: Last created (default), First, Single (more are an error), Any."
+                                description: "Which match to use: Last created (default), First, Single (fails on several), Any."
                                 enum:
                                   - Last
                                   - First
@@ -199,7 +199,7 @@ spec:
                     required:
                       - name
                 mode:
-                  description: "What the run is for: Install, Upgrade, Delete (takes apart what the plan writes) or Rollback. Read by conditions and placeholders as mode, and decides which hooks run. Absent: comparisons on mode are true. A Revert has Rollback."
+                  description: Install, Upgrade, Delete (removes what the plan writes) or Rollback. Selects which hooks run, and is available to conditions and placeholders as mode. If unset, comparisons on mode are true. A Revert uses Rollback.
                   enum:
                     - Install
                     - Upgrade
@@ -207,7 +207,7 @@ spec:
                     - Rollback
                   type: string
                 runMode:
-                  description: What kind of run this is (default Planned); read in conditions as runMode.
+                  description: Kind of run (default Planned). Available in conditions as runMode.
                   enum:
                     - Planned
                     - Emergency
@@ -219,27 +219,27 @@ spec:
                     - Allowed
                   type: string
                 startDeadlineSeconds:
-                  description: Seconds after creation in which the run must start (default 900); later it never starts. Admission refuses a new execution with more than 604800 (7 days).
+                  description: The run must start within this many seconds of creation (default 900), or it never starts. Admission rejects a new execution with more than 604800 (7 days).
                   type: integer
                   format: int64
                   minimum: 1
                 requestedAt:
-                  description: "When this run was asked for, RFC 3339: it starts only within startDeadlineSeconds of it, and not when it lies more than five minutes ahead. Must be given where a GitOps tool keeps the execution, so that a hub which is rebuilt from Git starts no failover of before."
+                  description: When the run was requested (RFC 3339). It starts only within startDeadlineSeconds of this time, and not if the time is over five minutes in the future. Required for executions managed by GitOps, so that a hub rebuilt from Git does not repeat an old failover.
                   maxLength: 64
                   type: string
                 ttlSecondsAfterFinished:
-                  description: "Seconds after its end at which this execution is removed, unless it is still needed (default: the plan's)."
+                  description: "Seconds after finishing until this execution is deleted, unless it is still needed (default: the plan's)."
                   type: integer
                   format: int64
                   minimum: 0
                 force:
-                  description: "Revert: undo this execution although it is not the newest unreverted one."
+                  description: "Revert: undo the execution even if it is not the newest unreverted one."
                   type: boolean
               required:
                 - planRef
                 - operationType
             status:
-              description: "State of the run. A projection: it may be late, never wrong."
+              description: State of the run, mirrored from Temporal. It may lag but is never wrong.
               type: object
               properties:
                 phase:
@@ -271,10 +271,10 @@ spec:
                         description: Pending, Running, Succeeded, Failed or Skipped.
                         type: string
                       parallel:
-                        description: Whether the workflows run at once.
+                        description: Whether the workflows run in parallel.
                         type: boolean
                       dependsOn:
-                        description: Stages that had to end first.
+                        description: Stages that must finish first.
                         maxItems: 200
                         type: array
                         items:
@@ -294,14 +294,14 @@ spec:
                         description: Stable CamelCase reason of a failure or a skip.
                         type: string
                       message:
-                        description: What happened, for a person.
+                        description: Human-readable details.
                         type: string
                       order:
-                        description: Rank of the stage in the order of completion; a revert goes from the highest to the lowest.
+                        description: Completion order of the stage. A revert undoes the highest first.
                         type: integer
                         format: int64
                       sequence:
-                        description: Number of the last update; an older one is dropped.
+                        description: Sequence number; older updates are dropped.
                         type: integer
                         format: int64
                       workflowExecutions:
@@ -348,7 +348,7 @@ spec:
                               description: Stable CamelCase reason of a failure or a skip.
                               type: string
                             message:
-                              description: What happened, for a person.
+                              description: Human-readable details.
                               type: string
                             actionStatuses:
                               description: State of each action.
@@ -365,7 +365,7 @@ spec:
                                     description: Type of the action.
                                     type: string
                                   hookType:
-                                    description: Which hook the action is.
+                                    description: Hook type of the action.
                                     type: string
                                   phase:
                                     description: Pending, Running, Succeeded, Failed or Skipped.
@@ -386,25 +386,25 @@ spec:
                                     description: Stable CamelCase reason of a failure or a skip.
                                     type: string
                                   message:
-                                    description: What happened, for a person.
+                                    description: Human-readable details.
                                     type: string
                                   round:
                                     description: Round of the idempotency key that the outcome belongs to.
                                     type: integer
                                     format: int64
                                   effect:
-                                    description: Whether the action had its effect. None is never undone, Unknown is.
+                                    description: Whether the action took effect. A revert undoes Unknown, never None.
                                     enum:
                                       - Done
                                       - None
                                       - Unknown
                                     type: string
                                   order:
-                                    description: Rank of the action in the order of completion within its stage.
+                                    description: Completion order of the action within its stage.
                                     type: integer
                                     format: int64
                                   outputs:
-                                    description: What an action put out.
+                                    description: Outputs of an action.
                                     type: object
                                     properties:
                                       jobRef:
@@ -427,7 +427,7 @@ spec:
                                             maxLength: 253
                                             type: string
                                           uid:
-                                            description: Uid of the object.
+                                            description: UID of the object.
                                             type: string
                                         required:
                                           - name
@@ -451,7 +451,7 @@ spec:
                                             maxLength: 253
                                             type: string
                                           uid:
-                                            description: Uid of the object.
+                                            description: UID of the object.
                                             type: string
                                         required:
                                           - name
@@ -475,7 +475,7 @@ spec:
                                             maxLength: 253
                                             type: string
                                           uid:
-                                            description: Uid of the object.
+                                            description: UID of the object.
                                             type: string
                                         required:
                                           - name
@@ -499,7 +499,7 @@ spec:
                                             maxLength: 253
                                             type: string
                                           uid:
-                                            description: Uid of the object.
+                                            description: UID of the object.
                                             type: string
                                         required:
                                           - name
@@ -523,12 +523,12 @@ spec:
                                             maxLength: 253
                                             type: string
                                           uid:
-                                            description: Uid of the object.
+                                            description: UID of the object.
                                             type: string
                                         required:
                                           - name
                                       subscriptionRefs:
-                                        description: "PerCluster: the Subscriptions that were written, one for each cluster."
+                                        description: "PerCluster: the Subscriptions that were written, one per cluster."
                                         maxItems: 256
                                         type: array
                                         items:
@@ -551,12 +551,12 @@ spec:
                                               maxLength: 253
                                               type: string
                                             uid:
-                                              description: Uid of the object.
+                                              description: UID of the object.
                                               type: string
                                           required:
                                             - name
                                       resourceRef:
-                                        description: The object that was written, when there is one.
+                                        description: The object that was written, if there is just one.
                                         type: object
                                         properties:
                                           apiVersion:
@@ -575,7 +575,7 @@ spec:
                                             maxLength: 253
                                             type: string
                                           uid:
-                                            description: Uid of the object.
+                                            description: UID of the object.
                                             type: string
                                         required:
                                           - name
@@ -603,7 +603,7 @@ spec:
                                               maxLength: 253
                                               type: string
                                             uid:
-                                              description: Uid of the object.
+                                              description: UID of the object.
                                               type: string
                                           required:
                                             - name
@@ -625,24 +625,24 @@ spec:
                                         type: object
                                         properties:
                                           from:
-                                            description: The cluster that it ran on before.
+                                            description: Cluster it ran on before the move.
                                             type: string
                                           to:
-                                            description: The cluster that was asked for.
+                                            description: Requested target cluster.
                                             type: string
                                           phase:
                                             description: Phase of the DRPlacementControl when the action ended.
                                             type: string
                                           availableSeconds:
-                                            description: From the start of the move until the application was available.
+                                            description: Seconds from the start of the move until it was available.
                                             type: integer
                                             format: int64
                                           durationSeconds:
-                                            description: From the start of the move until it was completed, if the action waited for that.
+                                            description: Seconds from the start of the move to completion, if the action waited for it.
                                             type: integer
                                             format: int64
                                           lastGroupSyncTime:
-                                            description: "The last sync before the move: a failover loses what was written later."
+                                            description: Time of the last sync before the move. A failover loses later writes.
                                             type: string
                                         required:
                                           - from
@@ -672,48 +672,48 @@ spec:
                                               maxLength: 253
                                               type: string
                                             uid:
-                                              description: Uid of the object.
+                                              description: UID of the object.
                                               type: string
                                           required:
                                             - name
                                       stopUnconfirmed:
-                                        description: Member clusters, as namespace/name, and pods, as `pod namespace/name on node`, in which what was removed may still run.
+                                        description: Member clusters (namespace/name) and pods (`pod namespace/name on node`) where deleted workloads may still be running.
                                         maxItems: 256
                                         type: array
                                         items:
                                           type: string
                                       approval:
-                                        description: "Approval: what is asked, and who has answered."
+                                        description: "Approval: the request and the answers so far."
                                         type: object
                                         properties:
                                           message:
-                                            description: What is to be approved.
+                                            description: Message for approvers.
                                             type: string
                                           approvers:
                                             description: Who may answer.
                                             type: object
                                             properties:
                                               users:
-                                                description: Names of users.
+                                                description: User names.
                                                 maxItems: 100
                                                 type: array
                                                 items:
                                                   type: string
                                               groups:
-                                                description: Names of groups.
+                                                description: Group names.
                                                 maxItems: 100
                                                 type: array
                                                 items:
                                                   type: string
                                           quorum:
-                                            description: How many persons must approve.
+                                            description: Number of approvals required.
                                             type: integer
                                             format: int64
                                           excludeRequester:
-                                            description: Whether who asked for the execution may not approve it.
+                                            description: Whether the requester is barred from approving.
                                             type: boolean
                                           expires:
-                                            description: When the default outcome counts.
+                                            description: When the default outcome applies.
                                             type: string
                                             format: date-time
                                           answers:
@@ -721,7 +721,7 @@ spec:
                                             maxItems: 100
                                             type: array
                                             items:
-                                              description: An answer that counts.
+                                              description: An accepted answer.
                                               type: object
                                               properties:
                                                 user:
@@ -734,14 +734,14 @@ spec:
                                                     - Reject
                                                   type: string
                                                 comment:
-                                                  description: What was said with it.
+                                                  description: The user's comment.
                                                   type: string
                                                 time:
-                                                  description: When.
+                                                  description: When the user answered.
                                                   type: string
                                                   format: date-time
                                                 verified:
-                                                  description: Whether the API server vouches for the user.
+                                                  description: Whether the API server authenticated the user.
                                                   type: boolean
                                               required:
                                                 - user
@@ -773,13 +773,13 @@ spec:
                                             maxLength: 253
                                             type: string
                                           uid:
-                                            description: Uid of the object.
+                                            description: UID of the object.
                                             type: string
                                           plan:
                                             description: Name of the DRPlan.
                                             type: string
                                           phase:
-                                            description: Phase of the execution when it was last looked at.
+                                            description: Last observed phase of the execution.
                                             type: string
                                         required:
                                           - name
@@ -805,23 +805,23 @@ spec:
                                             maxLength: 253
                                             type: string
                                           uid:
-                                            description: Uid of the object.
+                                            description: UID of the object.
                                             type: string
                                           workspace:
                                             description: Name of the Workspace.
                                             type: string
                                           phase:
-                                            description: Phase of the run when it was last looked at.
+                                            description: Last observed phase of the run.
                                             type: string
                                         required:
                                           - name
                                           - workspace
                                           - phase
                                       planDigest:
-                                        description: "Terraform: digest of the plan of the run."
+                                        description: "Terraform: digest of the run's plan."
                                         type: string
                                       counts:
-                                        description: "Terraform: what the plan changes."
+                                        description: "Terraform: planned changes."
                                         type: object
                                         properties:
                                           add:
@@ -844,16 +844,16 @@ spec:
                                           - change
                                           - destroy
                                       tf:
-                                        description: "Terraform: outputs of the workspace that are not sensitive, as text; 1 KiB in all."
+                                        description: "Terraform: the workspace's non-sensitive outputs, as strings; 1 KiB in total."
                                         type: object
                                         additionalProperties:
                                           type: string
                                       priorRef:
-                                        description: Where the state before the action is kept.
+                                        description: Where the state before the action is stored.
                                         type: object
                                         properties:
                                           name:
-                                            description: "Name of the Secret. Empty in a status that had to be made smaller: it is derived."
+                                            description: Name of the Secret. Empty in a shrunk status, where it is derived.
                                             type: string
                                           key:
                                             description: Key in the Secret.
@@ -898,7 +898,7 @@ spec:
                                           description: Stable CamelCase reason of a failure or a skip.
                                           type: string
                                         message:
-                                          description: What happened, for a person.
+                                          description: Human-readable details.
                                           type: string
                                         round:
                                           description: Round of the idempotency key that the outcome belongs to.
@@ -915,11 +915,11 @@ spec:
                                           description: Name of the Subscription that was written.
                                           type: string
                                         priorRef:
-                                          description: Where the state before the action is kept.
+                                          description: Where the state before the action is stored.
                                           type: object
                                           properties:
                                             name:
-                                              description: "Name of the Secret. Empty in a status that had to be made smaller: it is derived."
+                                              description: Name of the Secret. Empty in a shrunk status, where it is derived.
                                               type: string
                                             key:
                                               description: Key in the Secret.
@@ -949,7 +949,7 @@ spec:
                   type: object
                   properties:
                     totalStages:
-                      description: Stages in all.
+                      description: Total stages.
                       type: integer
                       format: int64
                       minimum: 0
@@ -959,12 +959,12 @@ spec:
                       format: int64
                       minimum: 0
                     runningStages:
-                      description: Stages that run.
+                      description: Running stages.
                       type: integer
                       format: int64
                       minimum: 0
                     pendingStages:
-                      description: Stages that wait.
+                      description: Pending stages.
                       type: integer
                       format: int64
                       minimum: 0
@@ -979,7 +979,7 @@ spec:
                       format: int64
                       minimum: 0
                     totalWorkflows:
-                      description: Workflows in all.
+                      description: Total workflows.
                       type: integer
                       format: int64
                       minimum: 0
@@ -989,12 +989,12 @@ spec:
                       format: int64
                       minimum: 0
                     runningWorkflows:
-                      description: Workflows that run.
+                      description: Running workflows.
                       type: integer
                       format: int64
                       minimum: 0
                     pendingWorkflows:
-                      description: Workflows that wait.
+                      description: Pending workflows.
                       type: integer
                       format: int64
                       minimum: 0
@@ -1009,7 +1009,7 @@ spec:
                       format: int64
                       minimum: 0
                     progress:
-                      description: Ended actions of all actions, such as "3/7".
+                      description: Finished and total actions, such as "3/7".
                       type: string
                   required:
                     - totalStages
@@ -1025,10 +1025,10 @@ spec:
                     - failedWorkflows
                     - skippedWorkflows
                 reason:
-                  description: Stable CamelCase reason of the end.
+                  description: Stable CamelCase reason for the result.
                   type: string
                 message:
-                  description: What happened, for a person.
+                  description: Human-readable details.
                   type: string
                 conditions:
                   description: Conditions of the object.
@@ -1051,7 +1051,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -1062,7 +1062,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:
@@ -1076,27 +1076,27 @@ spec:
                   type: integer
                   format: int64
                 sequence:
-                  description: Number of the last update of the whole; an older one is dropped.
+                  description: Sequence number of the whole status; older updates are dropped.
                   type: integer
                   format: int64
                 temporal:
-                  description: Where the run is found in Temporal.
+                  description: Location of the run in Temporal.
                   type: object
                   properties:
                     workflowId:
-                      description: Id of the Temporal workflow.
+                      description: Temporal workflow ID.
                       type: string
                     runId:
-                      description: Run id of the Temporal workflow.
+                      description: Temporal run ID.
                       type: string
                     sealKey:
-                      description: Id of the key that the run is sealed under.
+                      description: ID of the key that seals the run.
                       type: string
                     clusterId:
-                      description: Id of the Temporal cluster that the run is in.
+                      description: ID of the run's Temporal cluster.
                       type: string
                     namespaceId:
-                      description: Id of the Temporal namespace that the run is in.
+                      description: ID of the run's Temporal namespace.
                       type: string
                     namespace:
                       description: Name of the Temporal namespace.
@@ -1104,7 +1104,7 @@ spec:
                   required:
                     - workflowId
                 snapshotRef:
-                  description: "What was run: plan, workflows and parameters as they were at the start."
+                  description: Snapshot of the plan, workflows and parameters taken at the start.
                   type: object
                   properties:
                     name:
@@ -1117,7 +1117,7 @@ spec:
                     - name
                     - digest
                 omitted:
-                  description: What was left out of stageStatuses so that the object fits, and where it is.
+                  description: What was omitted from stageStatuses to fit the size limit, and where to find it.
                   type: string
                 revertedBy:
                   description: The execution that reverted this one.
@@ -1139,7 +1139,7 @@ spec:
                       maxLength: 253
                       type: string
                     uid:
-                      description: Uid of the object.
+                      description: UID of the object.
                       type: string
                   required:
                     - name
@@ -1150,7 +1150,7 @@ spec:
                   items:
                     type: string
                 unreverted:
-                  description: "Revert: what was not undone, as stage/workflow/action."
+                  description: "Revert: actions not undone, as stage/workflow/action."
                   maxItems: 256
                   type: array
                   items:
@@ -1160,15 +1160,15 @@ spec:
                   type: object
                   properties:
                     requestedBy:
-                      description: Who asked, as said by the one who asked (not verified).
+                      description: Who requested it (self-reported, not verified).
                       type: string
                     reason:
-                      description: Why.
+                      description: The reason given.
                       type: string
                     via:
                       description: Annotation, Signal, CancelRequest or Delete.
                       type: string
                     time:
-                      description: When.
+                      description: Time of the request.
                       type: string
                       format: date-time

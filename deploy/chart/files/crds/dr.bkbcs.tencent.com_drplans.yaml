@@ -29,11 +29,11 @@ spec:
         - name: Reason
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
-          description: Why
+          description: Ready reason
         - name: Running
           type: string
           jsonPath: .status.currentExecution.name
-          description: Execution that runs
+          description: Running execution
         - name: Last
           type: string
           jsonPath: .status.lastExecutionRef
@@ -54,7 +54,7 @@ spec:
         - name: Message
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].message
-          description: What was found
+          description: Ready message
           priority: 1
       selectableFields:
         - jsonPath: .status.phase
@@ -87,7 +87,7 @@ spec:
                   maxItems: 200
                   type: array
                   items:
-                    description: "A step of the plan: one or several workflows."
+                    description: "A step of the plan: one or more workflows."
                     type: object
                     properties:
                       name:
@@ -100,17 +100,17 @@ spec:
                         maxLength: 4096
                         type: string
                       dependsOn:
-                        description: Stages that must end first. Without any dependsOn in the plan, stages run in list order.
+                        description: Stages that must finish first. If no stage sets it, stages run in list order.
                         maxItems: 200
                         type: array
                         items:
                           minLength: 1
                           type: string
                       parallel:
-                        description: "Whether the workflows run all at once (default false: in order)."
+                        description: "Whether the workflows run in parallel (default false: in order)."
                         type: boolean
                       maxConcurrency:
-                        description: "With parallel: how many workflows run at once (default all)."
+                        description: "With parallel: maximum concurrent workflows (default all)."
                         type: integer
                         format: int64
                         minimum: 1
@@ -124,7 +124,7 @@ spec:
                         maxItems: 2000
                         type: array
                         items:
-                          description: One use of a workflow. The same workflow may stand several times in a stage.
+                          description: One use of a workflow. A stage may list the same workflow several times.
                           type: object
                           properties:
                             workflowRef:
@@ -143,7 +143,7 @@ spec:
                               required:
                                 - name
                             params:
-                              description: Parameters for this use; win over globalParams.
+                              description: Parameters for this use; they override globalParams.
                               maxItems: 1000
                               type: array
                               items:
@@ -156,23 +156,23 @@ spec:
                                     maxLength: 253
                                     type: string
                                   type:
-                                    description: "Type the value must have: string (default), number or boolean."
+                                    description: "Type of the value: string (default), number or boolean."
                                     enum:
                                       - string
                                       - number
                                       - boolean
                                     type: string
                                   required:
-                                    description: Whether a non-empty value must be there when the run starts (default false).
+                                    description: Whether a non-empty value is required when the run starts (default false).
                                     type: boolean
                                   default:
-                                    description: Value used where no higher level gives one.
+                                    description: Value used if no higher level sets one.
                                     x-kubernetes-preserve-unknown-fields: true
                                   value:
-                                    description: Value given at this level; wins over default. An entry with neither overrides nothing.
+                                    description: Value set at this level; overrides default. An entry with neither overrides nothing.
                                     x-kubernetes-preserve-unknown-fields: true
                                   valueFrom:
-                                    description: Takes the value from an object of the cluster, once, before the run starts, as the identity of its actions. In a plan, a stage reference or an execution; excludes value.
+                                    description: Reads the value from a cluster object, once before the run starts, as the actions' identity. Allowed in a plan, a stage reference or an execution; not with value.
                                     type: object
                                     properties:
                                       manifestRef:
@@ -190,24 +190,24 @@ spec:
                                             maxLength: 253
                                             type: string
                                           namespace:
-                                            description: "Namespace of the object (default: the plan's). Placeholders are filled in."
+                                            description: "Namespace of the object (default: the plan's). May contain placeholders."
                                             maxLength: 1024
                                             type: string
                                           name:
-                                            description: Name of the object; excludes labelSelector. Placeholders are filled in.
+                                            description: Name of the object; not with labelSelector. May contain placeholders.
                                             maxLength: 1024
                                             type: string
                                           labelSelector:
-                                            description: Label selector such as app=shop,tier=db. Placeholders are filled in.
+                                            description: Label selector such as app=shop,tier=db. May contain placeholders.
                                             maxLength: 4096
                                             type: string
                                           jsonPath:
-                                            description: Path of the value as kubectl knows it, such as {.spec.replicas}.
+                                            description: kubectl JSONPath of the value, such as {.spec.replicas}.
                                             minLength: 1
                                             maxLength: 1024
                                             type: string
                                           select:
-                                            description: "Which of several: Last created (default), First, Single (more are an error), Any."
+                                            description: "Which match to use: Last created (default), First, Single (fails on several), Any."
                                             enum:
                                               - Last
                                               - First
@@ -227,7 +227,7 @@ spec:
                           required:
                             - workflowRef
                       failurePolicy:
-                        description: "Stop: start nothing more, let running workflows finish. FailFast: also cancel them. Continue: run all, and the plan goes on. Default: the plan's."
+                        description: "Stop: start no more workflows, let running ones finish. FailFast: also cancel them. Continue: run all and continue the plan. Default: the plan's."
                         enum:
                           - Stop
                           - Continue
@@ -250,23 +250,23 @@ spec:
                         maxLength: 253
                         type: string
                       type:
-                        description: "Type the value must have: string (default), number or boolean."
+                        description: "Type of the value: string (default), number or boolean."
                         enum:
                           - string
                           - number
                           - boolean
                         type: string
                       required:
-                        description: Whether a non-empty value must be there when the run starts (default false).
+                        description: Whether a non-empty value is required when the run starts (default false).
                         type: boolean
                       default:
-                        description: Value used where no higher level gives one.
+                        description: Value used if no higher level sets one.
                         x-kubernetes-preserve-unknown-fields: true
                       value:
-                        description: Value given at this level; wins over default. An entry with neither overrides nothing.
+                        description: Value set at this level; overrides default. An entry with neither overrides nothing.
                         x-kubernetes-preserve-unknown-fields: true
                       valueFrom:
-                        description: Takes the value from an object of the cluster, once, before the run starts, as the identity of its actions. In a plan, a stage reference or an execution; excludes value.
+                        description: Reads the value from a cluster object, once before the run starts, as the actions' identity. Allowed in a plan, a stage reference or an execution; not with value.
                         type: object
                         properties:
                           manifestRef:
@@ -284,24 +284,24 @@ spec:
                                 maxLength: 253
                                 type: string
                               namespace:
-                                description: "Namespace of the object (default: the plan's). Placeholders are filled in."
+                                description: "Namespace of the object (default: the plan's). May contain placeholders."
                                 maxLength: 1024
                                 type: string
                               name:
-                                description: Name of the object; excludes labelSelector. Placeholders are filled in.
+                                description: Name of the object; not with labelSelector. May contain placeholders.
                                 maxLength: 1024
                                 type: string
                               labelSelector:
-                                description: Label selector such as app=shop,tier=db. Placeholders are filled in.
+                                description: Label selector such as app=shop,tier=db. May contain placeholders.
                                 maxLength: 4096
                                 type: string
                               jsonPath:
-                                description: Path of the value as kubectl knows it, such as {.spec.replicas}.
+                                description: kubectl JSONPath of the value, such as {.spec.replicas}.
                                 minLength: 1
                                 maxLength: 1024
                                 type: string
                               select:
-                                description: "Which of several: Last created (default), First, Single (more are an error), Any."
+                                description: "Which match to use: Last created (default), First, Single (fails on several), Any."
                                 enum:
                                   - Last
                                   - First
@@ -326,14 +326,14 @@ spec:
                     - Continue
                   type: string
                 onFailure:
-                  description: "What happens when the plan would stop: Stop (default), Pause for a person, or Rollback."
+                  description: "What to do when a failure stops the plan: Stop (default), Pause for a user, or Rollback."
                   enum:
                     - Stop
                     - Pause
                     - Rollback
                   type: string
                 maxConcurrentStages:
-                  description: How many ready stages run at once (default 1).
+                  description: Maximum concurrent stages (default 1).
                   type: integer
                   format: int64
                   minimum: 1
@@ -342,12 +342,12 @@ spec:
                   maxLength: 253
                   type: string
                 historyLimit:
-                  description: "How many ended executions of the plan are kept; older ones are removed, but never one that is still needed (default: the setting of the bridge, which keeps all)."
+                  description: "Number of finished executions to keep. Older ones are deleted unless still needed (default: the bridge's setting, which keeps all)."
                   type: integer
                   format: int64
                   minimum: 0
                 ttlSecondsAfterFinished:
-                  description: "Seconds after which an ended execution of the plan is removed, unless it is still needed; an execution may say otherwise (default: the setting of the bridge, which keeps all)."
+                  description: "Seconds until a finished execution is deleted, unless it is still needed. An execution can override this (default: the bridge's setting, which keeps all)."
                   type: integer
                   format: int64
                   minimum: 0
@@ -381,7 +381,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -392,7 +392,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:
@@ -409,7 +409,7 @@ spec:
                   description: Name of the execution of the last successful operation.
                   type: string
                 executedBy:
-                  description: "The newest Execute that succeeded: its Revert makes the plan Ready again."
+                  description: The latest successful Execute. Reverting it makes the plan Ready again.
                   type: object
                   properties:
                     apiVersion:
@@ -428,12 +428,12 @@ spec:
                       maxLength: 253
                       type: string
                     uid:
-                      description: Uid of the object.
+                      description: UID of the object.
                       type: string
                   required:
                     - name
                 currentExecution:
-                  description: "The running execution: holds the plan."
+                  description: The running execution, which locks the plan.
                   type: object
                   properties:
                     apiVersion:
@@ -452,7 +452,7 @@ spec:
                       maxLength: 253
                       type: string
                     uid:
-                      description: Uid of the object.
+                      description: UID of the object.
                       type: string
                   required:
                     - name
@@ -460,7 +460,7 @@ spec:
                   description: Deprecated, never written.
                   type: string
                 executionHistory:
-                  description: The last executions, newest first. Rows survive the executions.
+                  description: Recent executions, newest first. Entries outlive the executions.
                   maxItems: 10
                   type: array
                   items:
@@ -474,13 +474,13 @@ spec:
                         description: Namespace of the execution.
                         type: string
                       uid:
-                        description: "Uid of the execution: one row per uid."
+                        description: UID of the execution; one entry per UID.
                         type: string
                       operationType:
                         description: Execute or Revert.
                         type: string
                       mode:
-                        description: "Execute: its mode, where it has one."
+                        description: "Execute: its mode, if set."
                         type: string
                       phase:
                         description: Pending, Running, Succeeded, Failed or Cancelled.
@@ -494,17 +494,17 @@ spec:
                         type: string
                         format: date-time
                       temporal:
-                        description: In which Temporal it was started; outlives the execution.
+                        description: Where it was started in Temporal; outlives the execution.
                         type: object
                         properties:
                           clusterId:
-                            description: Id of the Temporal cluster.
+                            description: ID of the Temporal cluster.
                             type: string
                           namespaceId:
-                            description: Id of the Temporal namespace.
+                            description: ID of the Temporal namespace.
                             type: string
                       revertOf:
-                        description: "Revert: uid of the execution that it undoes."
+                        description: "Revert: UID of the execution that it undoes."
                         type: string
                     required:
                       - name

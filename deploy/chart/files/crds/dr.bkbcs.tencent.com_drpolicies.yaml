@@ -27,7 +27,7 @@ spec:
         - name: Allow
           type: string
           jsonPath: .spec.allow
-          description: Escalations that are allowed
+          description: Allowed escalations
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -35,7 +35,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: What the plans of namespaces may do. Has no namespace itself.
+          description: Restricts what plans in given namespaces may do. Cluster-scoped.
           required:
             - spec
           properties:
@@ -48,11 +48,11 @@ spec:
             metadata:
               type: object
             spec:
-              description: What plans may do. A list limits as soon as one policy for the namespace has it; lists of several policies add up.
+              description: What plans may do. A list is enforced once any policy for the namespace sets it; lists from several policies are additive.
               type: object
               properties:
                 namespaces:
-                  description: 'Namespaces of the plans that this is about: names, "prefix*", or "*". Default: all.'
+                  description: 'Namespaces whose plans this applies to: names, "prefix*" or "*". Default: all.'
                   maxItems: 1000
                   type: array
                   items:
@@ -61,7 +61,7 @@ spec:
                     maxLength: 64
                     type: string
                 serviceAccounts:
-                  description: "Accounts that plans may act as. Absent: any that their author and requester may use."
+                  description: "ServiceAccounts that plans may act as. Default: any that the author and requester may use."
                   maxItems: 1000
                   type: array
                   items:
@@ -69,7 +69,7 @@ spec:
                     maxLength: 253
                     type: string
                 kinds:
-                  description: "What actions may write. Absent: what the account may, but for escalations."
+                  description: "What actions may write. Default: whatever RBAC allows, except escalations."
                   maxItems: 500
                   type: array
                   items:
@@ -94,7 +94,7 @@ spec:
                           maxLength: 63
                           type: string
                       operations:
-                        description: "What may be done with them (default: all). A Job is a Create."
+                        description: "Allowed operations (default: all). A Job counts as Create."
                         minItems: 1
                         maxItems: 5
                         type: array
@@ -107,7 +107,7 @@ spec:
                             - Delete
                           type: string
                       namespaces:
-                        description: 'Namespaces in which: names, "prefix*", or "*". Default: that of the plan, and kinds without one.'
+                        description: "Allowed namespaces: names, \"prefix*\" or \"*\". Default: the plan's, plus cluster-scoped kinds."
                         minItems: 1
                         maxItems: 1000
                         type: array
@@ -120,7 +120,7 @@ spec:
                       - apiGroups
                       - kinds
                 hosts:
-                  description: 'Hosts that HTTP and Notify may reach: names, "*.domain", addresses, each with or without ":port". Absent: what the egress policy of the worker allows.'
+                  description: "Hosts that HTTP and Notify may reach: names, \"*.domain\" or IP addresses, each with an optional \":port\". Default: whatever the worker's egress policy allows."
                   maxItems: 1000
                   type: array
                   items:
@@ -129,7 +129,7 @@ spec:
                     maxLength: 260
                     type: string
                 clusters:
-                  description: "API servers that a target may be, written as hosts are. Absent: any that is reachable."
+                  description: "API servers allowed as a target, in the format of hosts. Default: any reachable one."
                   maxItems: 1000
                   type: array
                   items:
@@ -138,7 +138,7 @@ spec:
                     maxLength: 260
                     type: string
                 allow:
-                  description: "Escalations that are refused otherwise. RBAC: roles and bindings. Admission: webhooks, admission policies, DRPolicies. APIExtensions: definitions and APIServices. Credentials: tokens and certificates. PrivilegedPods: pods with rights on their node."
+                  description: "Escalations to allow; others are rejected. RBAC: roles and bindings. Admission: webhooks, admission policies, DRPolicies. APIExtensions: CRDs and APIServices. Credentials: tokens and certificates. PrivilegedPods: pods with privileges on their node."
                   maxItems: 5
                   type: array
                   items:

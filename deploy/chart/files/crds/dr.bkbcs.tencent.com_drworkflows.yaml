@@ -29,7 +29,7 @@ spec:
         - name: Reason
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
-          description: Why
+          description: Ready reason
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -37,7 +37,7 @@ spec:
         - name: Message
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].message
-          description: What was found
+          description: Ready message
           priority: 1
       selectableFields:
         - jsonPath: .status.phase
@@ -73,7 +73,7 @@ spec:
                         - ""
                       type: string
                     argoOptions:
-                      description: Reserved, without effect.
+                      description: Reserved; has no effect.
                       x-kubernetes-preserve-unknown-fields: true
                       type: object
                 parameters:
@@ -90,23 +90,23 @@ spec:
                         maxLength: 253
                         type: string
                       type:
-                        description: "Type the value must have: string (default), number or boolean."
+                        description: "Type of the value: string (default), number or boolean."
                         enum:
                           - string
                           - number
                           - boolean
                         type: string
                       required:
-                        description: Whether a non-empty value must be there when the run starts (default false).
+                        description: Whether a non-empty value is required when the run starts (default false).
                         type: boolean
                       default:
-                        description: Value used where no higher level gives one.
+                        description: Value used if no higher level sets one.
                         x-kubernetes-preserve-unknown-fields: true
                       value:
-                        description: Value given at this level; wins over default. An entry with neither overrides nothing.
+                        description: Value set at this level; overrides default. An entry with neither overrides nothing.
                         x-kubernetes-preserve-unknown-fields: true
                       valueFrom:
-                        description: Takes the value from an object of the cluster, once, before the run starts, as the identity of its actions. In a plan, a stage reference or an execution; excludes value.
+                        description: Reads the value from a cluster object, once before the run starts, as the actions' identity. Allowed in a plan, a stage reference or an execution; not with value.
                         type: object
                         properties:
                           manifestRef:
@@ -124,24 +124,24 @@ spec:
                                 maxLength: 253
                                 type: string
                               namespace:
-                                description: "Namespace of the object (default: the plan's). Placeholders are filled in."
+                                description: "Namespace of the object (default: the plan's). May contain placeholders."
                                 maxLength: 1024
                                 type: string
                               name:
-                                description: Name of the object; excludes labelSelector. Placeholders are filled in.
+                                description: Name of the object; not with labelSelector. May contain placeholders.
                                 maxLength: 1024
                                 type: string
                               labelSelector:
-                                description: Label selector such as app=shop,tier=db. Placeholders are filled in.
+                                description: Label selector such as app=shop,tier=db. May contain placeholders.
                                 maxLength: 4096
                                 type: string
                               jsonPath:
-                                description: Path of the value as kubectl knows it, such as {.spec.replicas}.
+                                description: kubectl JSONPath of the value, such as {.spec.replicas}.
                                 minLength: 1
                                 maxLength: 1024
                                 type: string
                               select:
-                                description: "Which of several: Last created (default), First, Single (more are an error), Any."
+                                description: "Which match to use: Last created (default), First, Single (fails on several), Any."
                                 enum:
                                   - Last
                                   - First
@@ -195,15 +195,15 @@ spec:
                       - rule: self.type != 'Relocate' || has(self.placement)
                         message: an action of type Relocate needs the field placement
                       - rule: "!has(self.localization) || !has(self.localization.operation) || self.localization.operation != 'Patch' || has(self.rollback)"
-                        message: "localization.operation Patch needs a rollback in the action: say how the patch is undone"
+                        message: "localization.operation Patch needs a rollback in the action: add one that undoes the patch"
                       - rule: "!has(self.globalization) || !has(self.globalization.operation) || self.globalization.operation != 'Patch' || has(self.rollback)"
-                        message: "globalization.operation Patch needs a rollback in the action: say how the patch is undone"
+                        message: "globalization.operation Patch needs a rollback in the action: add one that undoes the patch"
                       - rule: "!has(self.helmChart) || !has(self.helmChart.operation) || self.helmChart.operation != 'Patch' || has(self.rollback)"
-                        message: "helmChart.operation Patch needs a rollback in the action: say how the patch is undone"
+                        message: "helmChart.operation Patch needs a rollback in the action: add one that undoes the patch"
                       - rule: "!has(self.subscription) || !has(self.subscription.operation) || self.subscription.operation != 'Patch' || has(self.rollback)"
-                        message: "subscription.operation Patch needs a rollback in the action: say how the patch is undone"
+                        message: "subscription.operation Patch needs a rollback in the action: add one that undoes the patch"
                       - rule: "!has(self.resource) || !has(self.resource.operation) || self.resource.operation != 'Patch' || has(self.rollback)"
-                        message: "resource.operation Patch needs a rollback in the action: say how the patch is undone"
+                        message: "resource.operation Patch needs a rollback in the action: add one that undoes the patch"
                     type: object
                     properties:
                       name:
@@ -235,12 +235,12 @@ spec:
                         type: object
                         properties:
                           url:
-                            description: URL of the request. Placeholders in path and query are percent-encoded.
+                            description: Request URL. Placeholders in the path and query are percent-encoded.
                             minLength: 1
                             maxLength: 8192
                             type: string
                           method:
-                            description: "Method of the request (default GET): GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS, in any case. May be a placeholder."
+                            description: "Request method (default GET): GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS; case-insensitive. May be a placeholder."
                             maxLength: 256
                             anyOf:
                               - enum:
@@ -255,16 +255,16 @@ spec:
                               - pattern: ^([Gg][Ee][Tt]|[Hh][Ee][Aa][Dd]|[Pp][Oo][Ss][Tt]|[Pp][Uu][Tt]|[Pp][Aa][Tt][Cc][Hh]|[Dd][Ee][Ll][Ee][Tt][Ee]|[Oo][Pp][Tt][Ii][Oo][Nn][Ss])$|\{\{|\$\(
                             type: string
                           headers:
-                            description: Headers of the request.
+                            description: Request headers.
                             type: object
                             additionalProperties:
                               type: string
                           headersFrom:
-                            description: Headers whose values are kept in Secrets.
+                            description: Headers whose values come from Secrets.
                             maxItems: 64
                             type: array
                             items:
-                              description: A request header whose value is kept in a Secret.
+                              description: A request header whose value comes from a Secret.
                               type: object
                               properties:
                                 name:
@@ -273,7 +273,7 @@ spec:
                                   maxLength: 256
                                   type: string
                                 prefix:
-                                  description: Text put before the value, for example "Bearer ".
+                                  description: Prefix for the value, for example "Bearer ".
                                   maxLength: 256
                                   type: string
                                 secretKeyRef:
@@ -297,17 +297,17 @@ spec:
                                 - name
                                 - secretKeyRef
                           body:
-                            description: Body of the request. JSON and YAML bodies are filled in by structure, not as text.
+                            description: Request body. JSON and YAML bodies are rendered as structured data, not as text.
                             type: string
                           successCodes:
-                            description: "Status codes that mean success. Absent or empty: 200 to 299."
+                            description: Status codes that count as success (default 200 to 299).
                             maxItems: 1000
                             type: array
                             items:
                               type: integer
                               format: int64
                           insecureSkipVerify:
-                            description: Whether the server's certificate goes unchecked (default false).
+                            description: Skips verification of the server certificate (default false).
                             type: boolean
                         required:
                           - url
@@ -320,7 +320,7 @@ spec:
                             maxLength: 253
                             type: string
                           template:
-                            description: "Job template: metadata and spec of a batch/v1 Job. Placeholders are filled in everywhere."
+                            description: "Job template: metadata and spec of a batch/v1 Job. Any string may contain placeholders."
                             x-kubernetes-preserve-unknown-fields: true
                             type: object
                           ttlSecondsAfterFinished:
@@ -352,7 +352,7 @@ spec:
                             maxLength: 1024
                             type: string
                           namespace:
-                            description: "Namespace of the Localization: that of the ManagedCluster."
+                            description: "Namespace of the Localization: the ManagedCluster's."
                             minLength: 1
                             maxLength: 1024
                             type: string
@@ -363,13 +363,13 @@ spec:
                             minimum: 0
                             maximum: 1000
                           overridePolicy:
-                            description: "When overrides take effect. Absent on Create: ApplyNow."
+                            description: When overrides take effect (default ApplyNow on Create).
                             enum:
                               - ApplyNow
                               - ApplyLater
                             type: string
                           feed:
-                            description: Source that is changed. Needed for Create.
+                            description: Resource to override. Required for Create.
                             type: object
                             properties:
                               apiVersion:
@@ -392,11 +392,11 @@ spec:
                               - kind
                               - name
                           overrides:
-                            description: Changes, applied in order.
+                            description: Overrides, applied in order.
                             maxItems: 256
                             type: array
                             items:
-                              description: One change.
+                              description: An override.
                               type: object
                               properties:
                                 name:
@@ -404,21 +404,21 @@ spec:
                                   minLength: 1
                                   type: string
                                 type:
-                                  description: JSONPatch, MergePatch or Helm; FieldJSONPatch or FieldMergePatch where Clusternet has them. May be a placeholder.
+                                  description: JSONPatch, MergePatch or Helm; FieldJSONPatch or FieldMergePatch if Clusternet supports them. May be a placeholder.
                                   minLength: 1
                                   type: string
                                 value:
                                   description: Content of the override in YAML or JSON.
                                   type: string
                                 overrideChart:
-                                  description: Whether the HelmChart object is changed (type Helm only).
+                                  description: Whether to override the HelmChart itself (type Helm only).
                                   type: boolean
                                 fieldPath:
-                                  description: Field whose text is changed, such as /data/config (Field… types only).
+                                  description: String field to patch, such as /data/config (Field… types only).
                                   maxLength: 1024
                                   type: string
                                 fieldFormat:
-                                  description: "YAML or JSON: what the field holds (Field… types only)."
+                                  description: "Format of the field: YAML or JSON (Field… types only)."
                                   maxLength: 64
                                   type: string
                               required:
@@ -426,7 +426,7 @@ spec:
                                 - type
                                 - value
                           spec:
-                            description: The Localization's spec as Clusternet knows it; an alternative to the fields beside it.
+                            description: Clusternet Localization spec; an alternative to the flat fields.
                             x-kubernetes-preserve-unknown-fields: true
                             type: object
                         required:
@@ -449,12 +449,12 @@ spec:
                               - pattern: \{\{|\$\(
                             type: string
                           name:
-                            description: Name of the Globalization, which has no namespace.
+                            description: Name of the Globalization (cluster-scoped).
                             minLength: 1
                             maxLength: 1024
                             type: string
                           spec:
-                            description: "The Globalization's spec as Clusternet knows it: feed, overrides, clusterAffinity, priority (default 500 on Create) and overridePolicy (absent on Create: ApplyNow)."
+                            description: "Clusternet Globalization spec: feed, overrides, clusterAffinity, priority (default 500 on Create) and overridePolicy (default ApplyNow on Create)."
                             x-kubernetes-preserve-unknown-fields: true
                             type: object
                         required:
@@ -486,7 +486,7 @@ spec:
                             maxLength: 1024
                             type: string
                           spec:
-                            description: The HelmChart's spec as Clusternet knows it; Create and Apply need repo, chart and targetNamespace.
+                            description: Clusternet HelmChart spec. Create and Apply require repo, chart and targetNamespace.
                             x-kubernetes-preserve-unknown-fields: true
                             type: object
                         required:
@@ -519,7 +519,7 @@ spec:
                             maxLength: 1024
                             type: string
                           feeds:
-                            description: Sources to distribute.
+                            description: Resources to distribute.
                             maxItems: 256
                             type: array
                             items:
@@ -567,7 +567,7 @@ spec:
                             maxLength: 256
                             type: string
                           spec:
-                            description: The Subscription's spec as Clusternet knows it; an alternative to the fields beside it.
+                            description: Clusternet Subscription spec; an alternative to the flat fields.
                             x-kubernetes-preserve-unknown-fields: true
                             type: object
                         required:
@@ -590,20 +590,20 @@ spec:
                               - pattern: \{\{|\$\(
                             type: string
                           manifest:
-                            description: One or several Kubernetes objects in YAML.
+                            description: One or more Kubernetes objects in YAML.
                             minLength: 1
                             type: string
                           force:
-                            description: "Apply only. Absent or true: take over fields that others own and name them; false: a conflict is an error."
+                            description: "Apply only. true (default): take over and report fields owned by other managers; false: fail on a conflict."
                             type: boolean
                           patchType:
-                            description: "Patch only. merge (default): lists are replaced as a whole; strategic: items of lists are merged by their names, for kinds of Kubernetes itself."
+                            description: "Patch only. merge (default): lists are replaced whole; strategic: list items are merged by name (built-in Kubernetes kinds only)."
                             enum:
                               - merge
                               - strategic
                             type: string
                           fieldValidation:
-                            description: "What is done about fields that the kind does not have. Strict (default): the action fails; Warn: they are dropped."
+                            description: "How unknown fields are handled. Strict (default): the action fails; Warn: they are dropped."
                             enum:
                               - Strict
                               - Warn
@@ -611,16 +611,16 @@ spec:
                         required:
                           - manifest
                       wait:
-                        description: What is waited for (type Wait).
+                        description: What to wait for (type Wait).
                         type: object
                         properties:
                           duration:
-                            description: Time to wait, such as 30s or 5m. May be a placeholder of a parameter. Excludes `for`.
+                            description: Time to wait, such as 30s or 5m. May be a placeholder. Mutually exclusive with `for`.
                             minLength: 1
                             maxLength: 256
                             type: string
                           for:
-                            description: The object to watch. It need not exist yet. Placeholders are filled in.
+                            description: The object to watch. It need not exist yet. May contain placeholders.
                             type: object
                             properties:
                               apiVersion:
@@ -647,22 +647,22 @@ spec:
                               - kind
                               - name
                           condition:
-                            description: CEL condition over `object`, which is null while there is none, such as object.status.readyReplicas >= 2.
+                            description: CEL condition on `object` (null while it does not exist), such as object.status.readyReplicas >= 2.
                             minLength: 1
                             maxLength: 4096
                             type: string
                           jsonPath:
-                            description: "Instead of condition: a path as kubectl knows it, such as {.status.phase}."
+                            description: "Alternative to condition: a kubectl JSONPath, such as {.status.phase}."
                             minLength: 1
                             maxLength: 1024
                             type: string
                           failWhen:
-                            description: 'CEL condition over `object` as for condition: when it holds, the wait ends as Failed at once, such as object.status.phase == "Lost".'
+                            description: CEL condition on `object` that fails the wait immediately when true, such as object.status.phase == "Lost".
                             minLength: 1
                             maxLength: 4096
                             type: string
                           value:
-                            description: "Value that jsonPath must find; absent: any value. Placeholders are filled in."
+                            description: Value that jsonPath must match (default any). May contain placeholders.
                             maxLength: 1024
                             type: string
                       notify:
@@ -670,7 +670,7 @@ spec:
                         type: object
                         properties:
                           type:
-                            description: Webhook, CloudEvents, Slack (and what is compatible with it), Lark or Email.
+                            description: Webhook, CloudEvents, Slack (or a compatible service), Lark or Email.
                             enum:
                               - Webhook
                               - CloudEvents
@@ -679,12 +679,12 @@ spec:
                               - Email
                             type: string
                           url:
-                            description: Where to send (all but Email). Placeholders in path and query are percent-encoded.
+                            description: Destination URL (except Email). Placeholders in the path and query are percent-encoded.
                             minLength: 1
                             maxLength: 8192
                             type: string
                           urlFrom:
-                            description: "Instead of url: a Secret that holds it. Slack and Lark addresses are credentials."
+                            description: Reads url from a Secret. Slack and Lark webhook URLs are credentials.
                             type: object
                             properties:
                               secretKeyRef:
@@ -707,11 +707,11 @@ spec:
                             required:
                               - secretKeyRef
                           headersFrom:
-                            description: "Webhook and CloudEvents: headers whose values are kept in Secrets."
+                            description: "Webhook and CloudEvents: headers whose values come from Secrets."
                             maxItems: 64
                             type: array
                             items:
-                              description: A request header whose value is kept in a Secret.
+                              description: A request header whose value comes from a Secret.
                               type: object
                               properties:
                                 name:
@@ -720,7 +720,7 @@ spec:
                                   maxLength: 256
                                   type: string
                                 prefix:
-                                  description: Text put before the value, for example "Bearer ".
+                                  description: Prefix for the value, for example "Bearer ".
                                   maxLength: 256
                                   type: string
                                 secretKeyRef:
@@ -776,19 +776,19 @@ spec:
                                 minimum: 1
                                 maximum: 65535
                               security:
-                                description: How the connection is encrypted (default StartTLS, which is insisted on).
+                                description: Connection encryption (default StartTLS, which is enforced).
                                 enum:
                                   - TLS
                                   - StartTLS
                                   - None
                                 type: string
                               from:
-                                description: Address of the sender.
+                                description: Sender address.
                                 minLength: 1
                                 maxLength: 320
                                 type: string
                               to:
-                                description: Addresses of the receivers.
+                                description: Recipient addresses.
                                 minItems: 1
                                 maxItems: 50
                                 type: array
@@ -797,7 +797,7 @@ spec:
                                   maxLength: 320
                                   type: string
                               credentialsSecretRef:
-                                description: "Secret with the keys username and password. Absent: no login."
+                                description: Secret with the keys username and password. Omit for no login.
                                 type: object
                                 properties:
                                   name:
@@ -812,36 +812,36 @@ spec:
                               - from
                               - to
                           subject:
-                            description: "Subject of an e-mail and of an event (default: plan and execution)."
+                            description: "Subject of the email or event (default: plan and execution)."
                             maxLength: 1024
                             type: string
                           template:
-                            description: "Text of the message. Placeholders are filled in (default: what runs, and where)."
+                            description: "Message text. May contain placeholders (default: a summary of the run)."
                             maxLength: 16384
                             type: string
                           insecureSkipVerify:
-                            description: Whether the server's certificate goes unchecked (default false).
+                            description: Skips verification of the server certificate (default false).
                             type: boolean
                           required:
-                            description: "Whether the action fails when the message cannot be delivered (default false: it is Skipped, NotDelivered, and the run goes on)."
+                            description: "Whether a failed delivery fails the action (default false: it is Skipped with reason NotDelivered and the run continues)."
                             type: boolean
                         required:
                           - type
                       approval:
-                        description: Who has to agree (type Approval).
+                        description: Required approvals (type Approval).
                         type: object
                         properties:
                           message:
-                            description: What is to be approved, for those who do. Placeholders are filled in.
+                            description: Message shown to the approvers. May contain placeholders.
                             minLength: 1
                             maxLength: 4096
                             type: string
                           approvers:
-                            description: Who may answer, as the API server names them. At least one user or group.
+                            description: Kubernetes users and groups that may answer. At least one is required.
                             type: object
                             properties:
                               users:
-                                description: Names of users.
+                                description: User names.
                                 maxItems: 100
                                 type: array
                                 items:
@@ -849,7 +849,7 @@ spec:
                                   maxLength: 256
                                   type: string
                               groups:
-                                description: Names of groups.
+                                description: Group names.
                                 maxItems: 100
                                 type: array
                                 items:
@@ -857,21 +857,21 @@ spec:
                                   maxLength: 256
                                   type: string
                           quorum:
-                            description: How many persons must approve (default 1).
+                            description: Number of approvals required (default 1).
                             type: integer
                             format: int32
                             minimum: 1
                             maximum: 100
                           excludeRequester:
-                            description: Whether who asked for the execution may not approve it (default true).
+                            description: Whether the requester is barred from approving (default true).
                             type: boolean
                           timeout:
-                            description: Longest wait for answers (default none).
+                            description: How long to wait (default no limit).
                             pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
                             type: string
                           defaultOutcome:
-                            description: What counts when the time is up (default Reject).
+                            description: Outcome when the timeout expires (default Reject).
                             enum:
                               - Reject
                               - Approve
@@ -884,12 +884,12 @@ spec:
                         type: object
                         properties:
                           name:
-                            description: Name of the DRPlan to run, in the plan's own namespace. May be a placeholder.
+                            description: Name of the DRPlan to run, in this plan's namespace. May be a placeholder.
                             minLength: 1
                             maxLength: 1024
                             type: string
                           params:
-                            description: Parameters of the nested run; win over those of its plan, as those of any execution do.
+                            description: Parameters of the nested run. Like any execution's, they override those of its plan.
                             maxItems: 200
                             type: array
                             items:
@@ -902,31 +902,31 @@ spec:
                                   maxLength: 253
                                   type: string
                                 value:
-                                  description: Value of the parameter. Placeholders are filled in.
+                                  description: Value of the parameter. May contain placeholders.
                                   x-kubernetes-preserve-unknown-fields: true
                               required:
                                 - name
                                 - value
                           runMode:
-                            description: "What kind of run the nested one is (default: that of the run it is part of)."
+                            description: "Run mode of the nested run (default: the parent's)."
                             enum:
                               - Planned
                               - Emergency
                               - Drill
                             type: string
                           rerun:
-                            description: "Allowed: the nested plan may be executed again without a revert in between (default: as the execution says)."
+                            description: "Allowed: the nested plan may be executed again without a revert in between (default: the execution's setting)."
                             enum:
                               - Allowed
                             type: string
                         required:
                           - name
                       terraform:
-                        description: The run of a workspace (type Terraform).
+                        description: The workspace run (type Terraform).
                         type: object
                         properties:
                           workspaceRef:
-                            description: The workspace that a run is made of, in the plan's own namespace.
+                            description: The Workspace to run, in the plan's namespace.
                             type: object
                             properties:
                               name:
@@ -944,7 +944,7 @@ spec:
                               - plan_only
                             type: string
                           targets:
-                            description: Only these resources, and what they depend on.
+                            description: Limits the run to these resources and their dependencies.
                             maxItems: 100
                             type: array
                             items:
@@ -952,11 +952,11 @@ spec:
                               maxLength: 4096
                               type: string
                           variables:
-                            description: Variables of the run; win over those of the workspace. Placeholders are filled in.
+                            description: Run variables, which override the workspace's. May contain placeholders.
                             maxItems: 100
                             type: array
                             items:
-                              description: A variable, with its value or where it is read.
+                              description: A variable with a value or a value source.
                               type: object
                               properties:
                                 key:
@@ -965,11 +965,11 @@ spec:
                                   maxLength: 253
                                   type: string
                                 value:
-                                  description: Its value; excludes valueFrom.
+                                  description: Value of the variable. Mutually exclusive with valueFrom.
                                   maxLength: 65536
                                   type: string
                                 valueFrom:
-                                  description: Where the value is read, with the account of the workspace, when a run begins.
+                                  description: Source of the value, read with the workspace's service account when a run starts.
                                   type: object
                                   properties:
                                     secretKeyRef:
@@ -982,7 +982,7 @@ spec:
                                           maxLength: 253
                                           type: string
                                         key:
-                                          description: Key in it.
+                                          description: Key within the object.
                                           minLength: 1
                                           maxLength: 253
                                           type: string
@@ -999,7 +999,7 @@ spec:
                                           maxLength: 253
                                           type: string
                                         key:
-                                          description: Key in it.
+                                          description: Key within the object.
                                           minLength: 1
                                           maxLength: 253
                                           type: string
@@ -1007,27 +1007,27 @@ spec:
                                         - name
                                         - key
                                 variableType:
-                                  description: "terraform (default): an input variable; environment: a variable of the process."
+                                  description: terraform (default) for an input variable, or environment for an environment variable.
                                   enum:
                                     - terraform
                                     - environment
                                   type: string
                                 valueFormat:
-                                  description: "string (default), or hcl: an expression. Only of terraform variables."
+                                  description: string (default), or hcl for an HCL expression. hcl is valid only for terraform variables.
                                   enum:
                                     - string
                                     - hcl
                                   type: string
                                 sensitive:
-                                  description: Whether logs must not show the value (default false).
+                                  description: Whether to redact the value in logs (default false).
                                   type: boolean
                               required:
                                 - key
                           isDestroy:
-                            description: Whether all resources are taken down (default false).
+                            description: Whether to destroy all resources (default false).
                             type: boolean
                           undo:
-                            description: "What undoing the action does. None (default): nothing. Destroy: a run that takes down all that is in the state of the workspace, or what targets name."
+                            description: "How the action is undone. None (default): do nothing. Destroy: destroy everything in the workspace's state, or only the targets."
                             enum:
                               - None
                               - Destroy
@@ -1049,15 +1049,15 @@ spec:
                             maxLength: 1024
                             type: string
                           cluster:
-                            description: The cluster that the application moves to. May be a placeholder.
+                            description: Cluster to move the application to. May be a placeholder.
                             minLength: 1
                             maxLength: 1024
                             type: string
                           dryRun:
-                            description: "Failover only: start a test copy, and leave the application at home (default false). A Drill always tests."
+                            description: "Failover only: start a test copy without moving the application (default false). A Drill always tests."
                             type: boolean
                           until:
-                            description: "Available: until it runs on that cluster; the default of Failover. Completed: until its peer is ready too; the default of Relocate."
+                            description: "Available (Failover's default): wait until it runs on the cluster. Completed (Relocate's default): wait until its peer is also ready."
                             enum:
                               - Available
                               - Completed
@@ -1066,12 +1066,12 @@ spec:
                           - name
                           - cluster
                       timeout:
-                        description: Longest time of one attempt (default 5m); 0s means none, which is 30 days at most. A Notify has 15s by default, a Plan and a Terraform no limit.
+                        description: Timeout of one attempt (default 5m; 15s for Notify; none for Plan and Terraform). 0s means no timeout, capped at 30 days.
                         pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                         maxLength: 32
                         type: string
                       totalTimeout:
-                        description: Longest time of all attempts together (default none).
+                        description: Timeout across all attempts (default none).
                         pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                         maxLength: 32
                         type: string
@@ -1086,15 +1086,15 @@ spec:
                             minimum: 0
                             maximum: 2147483646
                           interval:
-                            description: Wait before the first retry (default 5s).
+                            description: Delay before the first retry (default 5s).
                             pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
                             type: string
                           backoffMultiplier:
-                            description: Factor between waits, a number or a string (default 2.0). A wait is never longer than 5m.
+                            description: Backoff factor, as a number or a string (default 2.0). Delays are capped at 5m.
                             x-kubernetes-preserve-unknown-fields: true
                       dependsOn:
-                        description: Actions of this workflow that must end first. With any dependsOn the actions form a graph.
+                        description: Actions in this workflow that must finish first. If any action sets it, the actions form a graph.
                         maxItems: 2000
                         type: array
                         items:
@@ -1105,13 +1105,13 @@ spec:
                         maxLength: 4096
                         type: string
                       interruptible:
-                        description: Whether a cancel stops the running action (default true); false lets it finish within its timeout.
+                        description: Whether cancellation stops the running action (default true). If false, it may finish within its timeout.
                         type: boolean
                       waitReady:
-                        description: "Subscription: wait until every cluster has applied this very spec. HelmChart: wait until Clusternet has found the chart. Default false."
+                        description: "Subscription: wait until every cluster has applied this exact spec. HelmChart: wait until Clusternet has found the chart. Default false."
                         type: boolean
                       target:
-                        description: Another cluster to act on (Job, KubernetesResource, Wait for an object). Read as the identity of the action; that cluster is acted on as the user of its kubeconfig. A rollback without a target has the one of its action.
+                        description: Remote cluster to act on (Job, KubernetesResource, Wait for an object). The Secret is read as the action's identity; the cluster is accessed as the kubeconfig's user. A rollback defaults to its action's target.
                         type: object
                         properties:
                           kubeconfigSecretRef:
@@ -1133,48 +1133,48 @@ spec:
                         required:
                           - kubeconfigSecretRef
                       site:
-                        description: The site whose workers carry the action out, and undo it. A rollback without a site has the one of its action.
+                        description: The site whose workers run and undo the action. A rollback defaults to the site of its action.
                         type: object
                         properties:
                           name:
-                            description: As in --site of its workers.
+                            description: The --site value of its workers.
                             pattern: ^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$
                             type: string
                           fallbackAfter:
-                            description: "When no worker of the site has taken a task for this long, an ordinary worker does (default: never)."
+                            description: Falls back to a regular worker if no site worker picks up a task within this time (default never).
                             pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
                             type: string
                         required:
                           - name
                       clusterExecutionMode:
-                        description: "Subscription with waitReady: Global (default) writes one Subscription for all clusters, PerCluster one for each of them, so that every cluster goes on by itself."
+                        description: "Subscription with waitReady: Global (default) writes one Subscription for all clusters; PerCluster writes one each, so clusters progress independently."
                         type: string
                       maxConcurrentClusters:
-                        description: "PerCluster: how many clusters are worked on at once (default and at most 100)."
+                        description: "PerCluster: clusters processed concurrently (default and maximum 100)."
                         type: integer
                         format: int32
                         minimum: 1
                         maximum: 100
                       hookType:
-                        description: "Makes the action a hook, which runs in its mode only, before or after the actions that are none: pre-install, post-install, pre-upgrade, post-upgrade, pre-delete, post-delete, pre-rollback, post-rollback. Rollback hooks run around a Revert."
+                        description: "Makes the action a hook that runs only in its mode, before or after the regular actions: pre-install, post-install, pre-upgrade, post-upgrade, pre-delete, post-delete, pre-rollback, post-rollback. Rollback hooks run around a Revert."
                         maxLength: 256
                         type: string
                       hookCleanup:
-                        description: When the objects of a Job, KubernetesResource or Clusternet action are deleted, as by Helm's hook-delete-policy.
+                        description: When to delete the objects of a Job, KubernetesResource or Clusternet action, like Helm's hook-delete-policy.
                         type: object
                         properties:
                           beforeCreate:
-                            description: Delete what is in the way of what the action creates, whoever made it (default false).
+                            description: First delete existing objects of the same name, whoever created them (default false).
                             type: boolean
                           onSuccess:
-                            description: Delete what the action has created once it has succeeded (default false).
+                            description: Delete the created objects if the action succeeds (default false).
                             type: boolean
                           onFailure:
-                            description: Delete what the action has created once it has failed (default false).
+                            description: Delete the created objects if the action fails (default false).
                             type: boolean
                       rollback:
-                        description: An action that undoes this one. Without a type it has the type of the action it undoes.
+                        description: An action that undoes this one. Its type defaults to this action's type.
                         x-kubernetes-preserve-unknown-fields: true
                         type: object
                     required:
@@ -1190,7 +1190,7 @@ spec:
               required:
                 - actions
             status:
-              description: What was found when the workflow was checked.
+              description: Result of validating the workflow.
               type: object
               properties:
                 phase:
@@ -1217,7 +1217,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -1228,7 +1228,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:

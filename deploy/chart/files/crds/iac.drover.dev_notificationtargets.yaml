@@ -29,11 +29,11 @@ spec:
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
-          description: Whether it is used
+          description: Whether the object is ready for use
         - name: Reason
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
-          description: Why
+          description: Reason of the Ready condition
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -41,12 +41,12 @@ spec:
         - name: Message
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].message
-          description: What was found
+          description: Message of the Ready condition
           priority: 1
       schema:
         openAPIV3Schema:
           type: object
-          description: Somebody who is told of runs.
+          description: A webhook or bot that receives notifications about runs.
           required:
             - spec
           properties:
@@ -59,27 +59,27 @@ spec:
             metadata:
               type: object
             spec:
-              description: Somebody who is told of runs.
+              description: A webhook or bot that receives notifications about runs.
               x-kubernetes-validations:
                 - rule: has(self.endpointUrl) != has(self.endpointUrlFrom)
-                  message: either endpointUrl or endpointUrlFrom says where to
+                  message: exactly one of endpointUrl and endpointUrlFrom must be set
                 - rule: "!has(self.customHeaders) || self.notificationType == 'webhook'"
                   message: customHeaders is only for webhooks
               type: object
               properties:
                 notificationType:
-                  description: "webhook: JSON over HTTP; lark_robot: a bot of Lark or Feishu."
+                  description: webhook for JSON over HTTP, or lark_robot for a Lark or Feishu bot.
                   enum:
                     - webhook
                     - lark_robot
                   type: string
                 endpointUrl:
-                  description: Where it is told; excludes endpointUrlFrom.
+                  description: URL that receives notifications. Mutually exclusive with endpointUrlFrom.
                   pattern: ^https?:\/\/[^\s/@]+(\/\S*)?$
                   maxLength: 2048
                   type: string
                 endpointUrlFrom:
-                  description: Secret with the URL, where that is one itself.
+                  description: Secret key that holds the URL, for URLs that are themselves credentials.
                   type: object
                   properties:
                     name:
@@ -88,7 +88,7 @@ spec:
                       maxLength: 253
                       type: string
                     key:
-                      description: Key in it.
+                      description: Key within the object.
                       minLength: 1
                       maxLength: 253
                       type: string
@@ -96,7 +96,7 @@ spec:
                     - name
                     - key
                 secretRef:
-                  description: "Key that deliveries are signed with. Absent: they are not signed."
+                  description: Secret key used to sign notifications. If omitted, they are not signed.
                   type: object
                   properties:
                     name:
@@ -105,7 +105,7 @@ spec:
                       maxLength: 253
                       type: string
                     key:
-                      description: Key in it.
+                      description: Key within the object.
                       minLength: 1
                       maxLength: 253
                       type: string
@@ -113,25 +113,25 @@ spec:
                     - name
                     - key
                 serviceAccountName:
-                  description: Account that reads URL and key.
+                  description: Service account that reads the Secrets for the URL and the signing key.
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                   maxLength: 253
                   type: string
                 customHeaders:
-                  description: Headers of a webhook.
+                  description: Additional HTTP headers for a webhook.
                   maxProperties: 20
                   type: object
                   additionalProperties:
                     maxLength: 4096
                     type: string
                 enabled:
-                  description: Whether it is told (default true).
+                  description: Whether notifications are sent (default true).
                   type: boolean
                 isGlobal:
-                  description: Whether it is told of all workspaces of its namespace; in the global namespace, of all (default false).
+                  description: Whether the target applies to all workspaces in its namespace or, in the global namespace, to all workspaces (default false).
                   type: boolean
                 globalEvents:
-                  description: What it is told of as a global target (default task_completed, task_failed).
+                  description: Events that a global target receives (default task_completed, task_failed).
                   maxItems: 11
                   type: array
                   items:
@@ -149,19 +149,19 @@ spec:
                       - attention_required
                     type: string
                 retryCount:
-                  description: Attempts after the first (default 3).
+                  description: Number of retries after the first attempt (default 3).
                   type: integer
                   format: int32
                   minimum: 0
                   maximum: 10
                 retryIntervalSeconds:
-                  description: Seconds between two attempts (default 30).
+                  description: Seconds between attempts (default 30).
                   type: integer
                   format: int32
                   minimum: 1
                   maximum: 3600
                 timeoutSeconds:
-                  description: Seconds that an attempt may take (default 30).
+                  description: Timeout of each attempt, in seconds (default 30).
                   type: integer
                   format: int32
                   minimum: 5
@@ -169,11 +169,11 @@ spec:
               required:
                 - notificationType
             status:
-              description: What is known of the object.
+              description: Observed state of the object.
               type: object
               properties:
                 observedGeneration:
-                  description: Generation of the spec that the status speaks of.
+                  description: Generation of the spec that this status reflects.
                   type: integer
                   format: int64
                 conditions:
@@ -197,7 +197,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -208,7 +208,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:

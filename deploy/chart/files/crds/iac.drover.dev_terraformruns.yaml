@@ -25,7 +25,7 @@ spec:
         - name: Workspace
           type: string
           jsonPath: .spec.workspaceRef.name
-          description: The workspace
+          description: Name of the workspace
         - name: Type
           type: string
           jsonPath: .spec.type
@@ -37,7 +37,7 @@ spec:
         - name: Stage
           type: string
           jsonPath: .status.stage
-          description: Stage that it has reached
+          description: Current stage of the run
         - name: Add
           type: integer
           jsonPath: .status.changesAdd
@@ -57,7 +57,7 @@ spec:
         - name: Message
           type: string
           jsonPath: .status.message
-          description: What happened
+          description: Status message
           priority: 1
       selectableFields:
         - jsonPath: .spec.workspaceRef.name
@@ -65,7 +65,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: "One run of a Workspace: a plan, and what follows from it."
+          description: "One run of a Workspace: a plan and, optionally, its apply."
           required:
             - spec
           properties:
@@ -81,19 +81,19 @@ spec:
               description: One run of a workspace.
               x-kubernetes-validations:
                 - rule: self == oldSelf
-                  message: spec of a run cannot be changed; create a new run
+                  message: the spec of a run cannot be changed; create a new run
                 - rule: "!has(self.configuration) || (has(self.type) && self.type in ['plan_only', 'plan'])"
-                  message: "configuration is only for type plan_only: what is applied is what the workspace says"
+                  message: "configuration is only for type plan_only: an apply always uses the workspace's configuration"
                 - rule: "!has(self.isDestroy) || !self.isDestroy || !has(self.type) || self.type != 'drift_check'"
-                  message: isDestroy is not for type drift_check
+                  message: isDestroy cannot be used with type drift_check
                 - rule: "!has(self.reconcile) || !self.reconcile || ((!has(self.type) || self.type == 'plan_and_apply') && !has(self.targets))"
-                  message: "reconcile is for type plan_and_apply without targets: it has to see all resources"
+                  message: reconcile requires type plan_and_apply and no targets, because it must cover all resources
                 - rule: "!has(self.autoApply) || !self.autoApply"
-                  message: "autoApply can only be false here: the workspace says whether plans are applied by themselves"
+                  message: "autoApply can only be false here: only the workspace can enable automatic applies"
               type: object
               properties:
                 workspaceRef:
-                  description: The workspace.
+                  description: The workspace to run.
                   type: object
                   properties:
                     name:
@@ -104,7 +104,7 @@ spec:
                   required:
                     - name
                 type:
-                  description: plan_and_apply (default); plan_only changes nothing; drift_check compares what exists with the state; plan is read as plan_only.
+                  description: plan_and_apply (default); plan_only changes nothing; drift_check compares the real infrastructure with the state; plan is an alias for plan_only.
                   default: plan_and_apply
                   enum:
                     - plan_only
@@ -113,7 +113,7 @@ spec:
                     - plan
                   type: string
                 targets:
-                  description: Only these resources, and what they depend on.
+                  description: Limits the run to these resources and their dependencies.
                   maxItems: 100
                   type: array
                   items:
@@ -121,7 +121,7 @@ spec:
                     maxLength: 4096
                     type: string
                 replace:
-                  description: Resources that are made anew.
+                  description: Resources to destroy and re-create.
                   maxItems: 100
                   type: array
                   items:
@@ -129,21 +129,21 @@ spec:
                     maxLength: 4096
                     type: string
                 isDestroy:
-                  description: Whether all resources are taken down (default false).
+                  description: Whether to destroy all resources (default false).
                   type: boolean
                 variables:
-                  description: Variables of this run; win over those of the workspace of the same key and type.
+                  description: Variables for this run. They override workspace variables with the same key and type.
                   maxItems: 500
                   type: array
                   items:
-                    description: A variable, with its value or where it is read.
+                    description: A variable, with its value or the source of its value.
                     x-kubernetes-validations:
                       - rule: has(self.value) != has(self.valueFrom)
-                        message: a variable has either value or valueFrom
+                        message: a variable must set exactly one of value and valueFrom
                       - rule: "!has(self.valueFrom) || has(self.valueFrom.secretKeyRef) != has(self.valueFrom.configMapKeyRef)"
-                        message: valueFrom has either secretKeyRef or configMapKeyRef
+                        message: valueFrom must set exactly one of secretKeyRef and configMapKeyRef
                       - rule: "!has(self.valueFormat) || self.valueFormat != 'hcl' || !has(self.variableType) || self.variableType == 'terraform'"
-                        message: "valueFormat hcl is only for terraform variables: the environment holds text"
+                        message: "valueFormat hcl is only for terraform variables: environment variables are plain text"
                     type: object
                     properties:
                       key:
@@ -152,11 +152,11 @@ spec:
                         maxLength: 253
                         type: string
                       value:
-                        description: Its value; excludes valueFrom.
+                        description: Value of the variable. Mutually exclusive with valueFrom.
                         maxLength: 65536
                         type: string
                       valueFrom:
-                        description: Where the value is read, with the account of the workspace, when a run begins.
+                        description: Source of the value, read with the workspace's service account when a run starts.
                         type: object
                         properties:
                           secretKeyRef:
@@ -169,7 +169,7 @@ spec:
                                 maxLength: 253
                                 type: string
                               key:
-                                description: Key in it.
+                                description: Key within the object.
                                 minLength: 1
                                 maxLength: 253
                                 type: string
@@ -186,7 +186,7 @@ spec:
                                 maxLength: 253
                                 type: string
                               key:
-                                description: Key in it.
+                                description: Key within the object.
                                 minLength: 1
                                 maxLength: 253
                                 type: string
@@ -194,38 +194,38 @@ spec:
                               - name
                               - key
                       variableType:
-                        description: "terraform (default): an input variable; environment: a variable of the process."
+                        description: terraform (default) for an input variable, or environment for an environment variable.
                         enum:
                           - terraform
                           - environment
                         type: string
                       valueFormat:
-                        description: "string (default), or hcl: an expression. Only of terraform variables."
+                        description: string (default), or hcl for an HCL expression. hcl is valid only for terraform variables.
                         enum:
                           - string
                           - hcl
                         type: string
                       sensitive:
-                        description: Whether logs must not show the value (default false).
+                        description: Whether to redact the value in logs (default false).
                         type: boolean
                     required:
                       - key
                 configuration:
-                  description: Another configuration than that of the workspace; only of a run that applies nothing.
+                  description: A configuration to use instead of the workspace's. Only for plan-only runs.
                   x-kubernetes-validations:
                     - rule: "[has(self.files), has(self.configMapRef), has(self.git), has(self.archive)].filter(x, x).size() == 1"
-                      message: exactly one of files, configMapRef, git and archive says where the configuration comes from
+                      message: exactly one of files, configMapRef, git and archive must be set
                   type: object
                   properties:
                     files:
-                      description: Files by path, such as main.tf; 256 KiB in all.
+                      description: File contents by path, such as main.tf. At most 256 KiB in total.
                       maxProperties: 1000
                       type: object
                       additionalProperties:
                         maxLength: 262144
                         type: string
                     configMapRef:
-                      description: A ConfigMap whose keys are files; a key cannot hold a path, so all are in one folder.
+                      description: A ConfigMap whose keys are file names. Keys cannot contain paths, so all files are in one directory.
                       type: object
                       properties:
                         name:
@@ -240,17 +240,17 @@ spec:
                       type: object
                       properties:
                         url:
-                          description: The repository, over https.
+                          description: HTTPS URL of the repository.
                           pattern: ^https:\/\/[^\s/@]+\/\S+$
                           maxLength: 2048
                           type: string
                         ref:
-                          description: Branch, tag or commit; resolved to a commit when a run begins.
+                          description: Branch, tag or commit. It is resolved to a commit when a run starts.
                           pattern: ^[^\s~^:?*[\\-][^\s~^:?*[\\]*$
                           maxLength: 255
                           type: string
                         credentialsSecretRef:
-                          description: A Secret with username and password.
+                          description: A Secret with the keys username and password.
                           type: object
                           properties:
                             name:
@@ -264,45 +264,45 @@ spec:
                         - url
                         - ref
                     archive:
-                      description: An archive.
+                      description: An archive to download.
                       type: object
                       properties:
                         url:
-                          description: A tar archive, compressed with gzip.
+                          description: URL of a gzip-compressed tar archive.
                           pattern: ^https?:\/\/[^\s/@]+(\/\S*)?$
                           maxLength: 2048
                           type: string
                         sha256:
-                          description: "Digest of the archive: it may hold nothing else."
+                          description: SHA-256 digest that the archive must match.
                           pattern: ^[0-9a-f]{64}$
                           type: string
                       required:
                         - url
                         - sha256
                 reconcile:
-                  description: Whether the run finds out what an apply with an unknown end has left (default false).
+                  description: Whether the run determines what an apply with an unknown outcome left behind (default false).
                   type: boolean
                 autoApply:
-                  description: "false: this run waits for an approval although the workspace applies by itself."
+                  description: Set to false to require approval for this run even if the workspace applies automatically.
                   type: boolean
                 description:
-                  description: What the run is for.
+                  description: Purpose of the run.
                   maxLength: 1000
                   type: string
                 startDeadlineSeconds:
-                  description: Seconds after creation in which the run's workflow must start (default 900); later it never starts. Time in the queue does not count.
+                  description: Seconds after creation within which the run's workflow must start (default 900); after that, it never starts. Time in the queue does not count.
                   type: integer
                   format: int32
                   minimum: 1
                   maximum: 604800
                 requestedAt:
-                  description: "When this run was asked for, RFC 3339: it starts only within startDeadlineSeconds of it. Must be given where a GitOps tool keeps the run."
+                  description: When this run was requested, in RFC 3339 format. The run starts only within startDeadlineSeconds of this time. Required if a GitOps tool manages the run.
                   maxLength: 64
                   type: string
               required:
                 - workspaceRef
             status:
-              description: What is known of a run.
+              description: Observed state of the run.
               type: object
               properties:
                 phase:
@@ -319,7 +319,7 @@ spec:
                     - apply_unknown
                   type: string
                 stage:
-                  description: Stage that it has reached.
+                  description: Current stage of the run.
                   enum:
                     - pending
                     - fetching
@@ -337,15 +337,15 @@ spec:
                     - completed
                   type: string
                 reason:
-                  description: Stable reason of the end.
+                  description: Machine-readable reason for the final phase.
                   maxLength: 128
                   type: string
                 message:
-                  description: What happened, for a person.
+                  description: Human-readable status message.
                   maxLength: 4096
                   type: string
                 partial:
-                  description: "Whether a failed apply has changed something: its state was saved."
+                  description: Whether a failed apply made some changes. Its state was saved.
                   type: boolean
                 changesAdd:
                   description: Resources to create.
@@ -363,61 +363,61 @@ spec:
                   format: int64
                   minimum: 0
                 planDigest:
-                  description: "Digest of the plan and all that it was made from: an approval names it."
+                  description: Digest of the plan and all of its inputs. An approval must specify it.
                   maxLength: 64
                   type: string
                 answers:
-                  description: Approvals and rejections that counted.
+                  description: Approvals and rejections that were accepted.
                   maxItems: 50
                   type: array
                   items:
                     type: object
                     properties:
                       user:
-                        description: Who.
+                        description: User who approved or rejected the plan.
                         maxLength: 512
                         type: string
                       at:
-                        description: When.
+                        description: When the decision was made.
                         type: string
                         format: date-time
                       answer:
-                        description: What was said.
+                        description: The decision.
                         enum:
                           - approve
                           - reject
                         type: string
                       comment:
-                        description: Why.
+                        description: Comment from the user.
                         maxLength: 1000
                         type: string
                     required:
                       - user
                       - answer
                 acknowledge:
-                  description: What an approval of the plan has to acknowledge.
+                  description: Warnings that an approval of the plan must acknowledge.
                   maxItems: 10
                   type: array
                   items:
                     type: object
                     properties:
                       word:
-                        description: The word, such as WorkspaceChanged.
+                        description: Keyword to acknowledge, such as WorkspaceChanged.
                         maxLength: 64
                         type: string
                       why:
-                        description: What it says that somebody has seen.
+                        description: The warning that the keyword acknowledges.
                         maxLength: 1000
                         type: string
                     required:
                       - word
                       - why
                 approveBy:
-                  description: When the run is cancelled if nobody has answered.
+                  description: When the run is canceled unless it is approved or rejected.
                   type: string
                   format: date-time
                 resources:
-                  description: What the plan changes; 200 at most.
+                  description: Resources that the plan changes, at most 200.
                   maxItems: 200
                   type: array
                   items:
@@ -428,7 +428,7 @@ spec:
                         maxLength: 4096
                         type: string
                       action:
-                        description: What is to happen to it.
+                        description: Planned action.
                         enum:
                           - create
                           - update
@@ -436,7 +436,7 @@ spec:
                           - replace
                         type: string
                       applyStatus:
-                        description: How far that is.
+                        description: Progress of the action.
                         enum:
                           - pending
                           - applying
@@ -449,23 +449,23 @@ spec:
                       - action
                       - applyStatus
                 resourcesLeftOut:
-                  description: Changes beyond these.
+                  description: Number of changes that are not listed in resources.
                   type: integer
                   format: int64
                   minimum: 0
                 taskResults:
-                  description: Results of tasks; 50 at most.
+                  description: Results of run tasks, at most 50.
                   maxItems: 50
                   type: array
                   items:
                     type: object
                     properties:
                       name:
-                        description: The task.
+                        description: Name of the RunTask.
                         maxLength: 253
                         type: string
                       stage:
-                        description: When it was called.
+                        description: Stage at which the task was called.
                         enum:
                           - pre_plan
                           - post_plan
@@ -473,13 +473,13 @@ spec:
                           - post_apply
                         type: string
                       enforcementLevel:
-                        description: What its result decides.
+                        description: Whether a failure blocks the run.
                         enum:
                           - advisory
                           - mandatory
                         type: string
                       status:
-                        description: Its result.
+                        description: Status of the task.
                         enum:
                           - pending
                           - running
@@ -493,27 +493,27 @@ spec:
                           - cancelled
                         type: string
                       message:
-                        description: What it said.
+                        description: Message that the task reported.
                         maxLength: 1000
                         type: string
                       url:
-                        description: Where it says more.
+                        description: URL with more details.
                         maxLength: 2048
                         type: string
                       startedAt:
-                        description: When it was called.
+                        description: When the task was called.
                         type: string
                         format: date-time
                       completedAt:
-                        description: When its result came.
+                        description: When the result was received.
                         type: string
                         format: date-time
                       overrideBy:
-                        description: Who let the run go on in spite of it.
+                        description: User who overrode the result.
                         maxLength: 512
                         type: string
                       overrideAt:
-                        description: When.
+                        description: When the result was overridden.
                         type: string
                         format: date-time
                     required:
@@ -522,22 +522,22 @@ spec:
                       - enforcementLevel
                       - status
                 triggers:
-                  description: Runs that follow; 100 at most.
+                  description: Triggers that start follow-up runs, at most 100.
                   maxItems: 100
                   type: array
                   items:
                     type: object
                     properties:
                       name:
-                        description: The RunTrigger.
+                        description: Name of the RunTrigger.
                         maxLength: 253
                         type: string
                       target:
-                        description: Workspace that it starts a run of.
+                        description: Workspace in which a run is started.
                         maxLength: 317
                         type: string
                       status:
-                        description: What came of it.
+                        description: Outcome of the trigger.
                         enum:
                           - pending
                           - triggered
@@ -545,22 +545,22 @@ spec:
                           - failed
                         type: string
                       targetRun:
-                        description: The run.
+                        description: Name of the triggered run.
                         maxLength: 253
                         type: string
                       temporarilyDisabled:
-                        description: Whether somebody switched it off for this run.
+                        description: Whether a user disabled the trigger for this run.
                         type: boolean
                       disabledBy:
-                        description: Who.
+                        description: User who disabled the trigger.
                         maxLength: 512
                         type: string
                       disabledAt:
-                        description: When.
+                        description: When the trigger was disabled.
                         type: string
                         format: date-time
                       errorMessage:
-                        description: Why it failed or was skipped.
+                        description: Why the trigger failed or was skipped.
                         maxLength: 1000
                         type: string
                     required:
@@ -568,22 +568,22 @@ spec:
                       - target
                       - status
                 notifications:
-                  description: The last ten deliveries.
+                  description: The last ten notification deliveries.
                   maxItems: 10
                   type: array
                   items:
                     type: object
                     properties:
                       name:
-                        description: The NotificationTarget.
+                        description: Name of the NotificationTarget.
                         maxLength: 253
                         type: string
                       event:
-                        description: What it was told of.
+                        description: Event that was sent.
                         maxLength: 64
                         type: string
                       status:
-                        description: How far that is.
+                        description: Status of the delivery.
                         enum:
                           - pending
                           - sending
@@ -591,20 +591,20 @@ spec:
                           - failed
                         type: string
                       responseStatusCode:
-                        description: What it answered.
+                        description: HTTP status code of the response.
                         type: integer
                         format: int64
                       errorMessage:
-                        description: Why it failed.
+                        description: Why the delivery failed.
                         maxLength: 1000
                         type: string
                       retryCount:
-                        description: Attempts after the first.
+                        description: Number of retries after the first attempt.
                         type: integer
                         format: int64
                         minimum: 0
                       completedAt:
-                        description: When it ended.
+                        description: When the delivery ended.
                         type: string
                         format: date-time
                     required:
@@ -612,12 +612,12 @@ spec:
                       - event
                       - status
                 outputs:
-                  description: Outputs that are not sensitive, as JSON; 1 KiB in all.
+                  description: Non-sensitive outputs, as JSON. At most 1 KiB in total.
                   type: object
                   additionalProperties:
                     type: string
                 inDoubt:
-                  description: What may or may not exist, after apply_unknown.
+                  description: Resources that may or may not exist after apply_unknown.
                   maxItems: 200
                   type: array
                   items:
@@ -628,53 +628,53 @@ spec:
                         maxLength: 4096
                         type: string
                       action:
-                        description: What was to happen to it.
+                        description: The action that was attempted.
                         maxLength: 32
                         type: string
                       id:
-                        description: Its id, where one is known.
+                        description: ID of the resource, if known.
                         maxLength: 1024
                         type: string
                     required:
                       - address
                       - action
                 host:
-                  description: Where the engine runs or ran.
+                  description: Host or Job that runs or ran the engine.
                   maxLength: 253
                   type: string
                 engineVersion:
-                  description: Version of the engine that planned.
+                  description: Version of the engine that created the plan.
                   maxLength: 64
                   type: string
                 requester:
-                  description: Who asked for the run.
+                  description: User who requested the run.
                   maxLength: 512
                   type: string
                 startTime:
-                  description: When the run began.
+                  description: When the run started.
                   type: string
                   format: date-time
                 completionTime:
-                  description: When it ended.
+                  description: When the run ended.
                   type: string
                   format: date-time
                 mirrored:
-                  description: The newest update that the status shows.
+                  description: The latest workflow update that this status reflects.
                   type: object
                   properties:
                     runId:
-                      description: Run of the workflow.
+                      description: Temporal run ID of the workflow.
                       maxLength: 64
                       type: string
                     sequence:
-                      description: Number of its newest update.
+                      description: Sequence number of its latest update.
                       type: integer
                       format: int64
                   required:
                     - runId
                     - sequence
                 observedGeneration:
-                  description: Generation of the spec that the status speaks of.
+                  description: Generation of the spec that this status reflects.
                   type: integer
                   format: int64
                 conditions:
@@ -698,7 +698,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -709,7 +709,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:
@@ -719,23 +719,23 @@ spec:
                       - reason
                       - message
                 temporal:
-                  description: The workflow of the run.
+                  description: The run's Temporal workflow.
                   type: object
                   properties:
                     workflowId:
-                      description: Id of the workflow.
+                      description: Temporal workflow ID.
                       maxLength: 1000
                       type: string
                     runId:
-                      description: The run it began with.
+                      description: Temporal run ID of the first execution.
                       maxLength: 64
                       type: string
                     namespaceId:
-                      description: Namespace of Temporal, by id.
+                      description: ID of the Temporal namespace.
                       maxLength: 64
                       type: string
                     clusterId:
-                      description: Server of Temporal, by id.
+                      description: ID of the Temporal cluster.
                       maxLength: 64
                       type: string
                   required:

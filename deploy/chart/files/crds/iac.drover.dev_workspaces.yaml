@@ -29,19 +29,19 @@ spec:
         - name: State
           type: string
           jsonPath: .status.state
-          description: State after the newest run
+          description: State after the latest run
         - name: Lock
           type: string
           jsonPath: .status.lock.kind
-          description: "Who holds the state: user, run or recovery"
+          description: "Holder of the state lock: user, run or recovery"
         - name: Run
           type: string
           jsonPath: .status.currentRun
-          description: Run that may change it
+          description: Run that holds the workspace
         - name: Drift
           type: string
           jsonPath: .status.drift.hasDrift
-          description: Whether what exists differs from the state
+          description: Whether the real infrastructure differs from the state
         - name: Resources
           type: integer
           jsonPath: .status.stateVersion.resourceCount
@@ -53,14 +53,14 @@ spec:
         - name: Message
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].message
-          description: What was found
+          description: Message of the Ready condition
           priority: 1
       selectableFields:
         - jsonPath: .status.state
       schema:
         openAPIV3Schema:
           type: object
-          description: A configuration of Terraform or OpenTofu with its state, and how it is run.
+          description: A Terraform or OpenTofu configuration, its state and its run settings.
           required:
             - spec
           properties:
@@ -73,48 +73,48 @@ spec:
             metadata:
               type: object
             spec:
-              description: A configuration, its state, and how it is run.
+              description: A configuration, its state and its run settings.
               x-kubernetes-validations:
                 - rule: has(self.agentPool) == (has(self.executionMode) && self.executionMode == 'agent')
-                  message: agentPool belongs to executionMode agent, which needs it
+                  message: agentPool is required for executionMode agent, and not allowed otherwise
                 - rule: has(self.job) == (has(self.executionMode) && self.executionMode == 'k8s')
-                  message: job belongs to executionMode k8s, which needs it
+                  message: job is required for executionMode k8s, and not allowed otherwise
                 - rule: "!has(self.outputsAllowed) || (has(self.outputsSharing) && self.outputsSharing == 'specific')"
-                  message: outputsAllowed belongs to outputsSharing specific
+                  message: outputsAllowed requires outputsSharing specific
                 - rule: "!(has(self.autoApply) && self.autoApply && has(self.planOnly) && self.planOnly)"
-                  message: "planOnly and autoApply exclude each other: nothing is applied in a workspace that only plans"
+                  message: "planOnly and autoApply are mutually exclusive: a plan-only workspace never applies"
                 - rule: "!has(self.driftCheckStartTime) || !has(self.driftCheckEndTime) || self.driftCheckStartTime != self.driftCheckEndTime"
-                  message: "driftCheckStartTime and driftCheckEndTime are the same: the window has no length"
+                  message: driftCheckStartTime and driftCheckEndTime must differ, or the window is empty
               type: object
               properties:
                 engine:
-                  description: The program (default terraform).
+                  description: The engine to run (default terraform).
                   default: terraform
                   enum:
                     - terraform
                     - opentofu
                   type: string
                 terraformVersion:
-                  description: "Exact version of the engine, or latest: the newest on the host that runs it (default)."
+                  description: Exact version of the engine, or latest (default) for the newest version on the host.
                   pattern: ^(latest|[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?)$
                   maxLength: 64
                   type: string
                 configuration:
-                  description: "Where the configuration comes from: one of its fields."
+                  description: Source of the configuration. Set exactly one field.
                   x-kubernetes-validations:
                     - rule: "[has(self.files), has(self.configMapRef), has(self.git), has(self.archive)].filter(x, x).size() == 1"
-                      message: exactly one of files, configMapRef, git and archive says where the configuration comes from
+                      message: exactly one of files, configMapRef, git and archive must be set
                   type: object
                   properties:
                     files:
-                      description: Files by path, such as main.tf; 256 KiB in all.
+                      description: File contents by path, such as main.tf. At most 256 KiB in total.
                       maxProperties: 1000
                       type: object
                       additionalProperties:
                         maxLength: 262144
                         type: string
                     configMapRef:
-                      description: A ConfigMap whose keys are files; a key cannot hold a path, so all are in one folder.
+                      description: A ConfigMap whose keys are file names. Keys cannot contain paths, so all files are in one directory.
                       type: object
                       properties:
                         name:
@@ -129,17 +129,17 @@ spec:
                       type: object
                       properties:
                         url:
-                          description: The repository, over https.
+                          description: HTTPS URL of the repository.
                           pattern: ^https:\/\/[^\s/@]+\/\S+$
                           maxLength: 2048
                           type: string
                         ref:
-                          description: Branch, tag or commit; resolved to a commit when a run begins.
+                          description: Branch, tag or commit. It is resolved to a commit when a run starts.
                           pattern: ^[^\s~^:?*[\\-][^\s~^:?*[\\]*$
                           maxLength: 255
                           type: string
                         credentialsSecretRef:
-                          description: A Secret with username and password.
+                          description: A Secret with the keys username and password.
                           type: object
                           properties:
                             name:
@@ -153,39 +153,39 @@ spec:
                         - url
                         - ref
                     archive:
-                      description: An archive.
+                      description: An archive to download.
                       type: object
                       properties:
                         url:
-                          description: A tar archive, compressed with gzip.
+                          description: URL of a gzip-compressed tar archive.
                           pattern: ^https?:\/\/[^\s/@]+(\/\S*)?$
                           maxLength: 2048
                           type: string
                         sha256:
-                          description: "Digest of the archive: it may hold nothing else."
+                          description: SHA-256 digest that the archive must match.
                           pattern: ^[0-9a-f]{64}$
                           type: string
                       required:
                         - url
                         - sha256
                 workdir:
-                  description: "Folder in the configuration that the engine runs in (default: its root)."
+                  description: "Directory within the configuration in which the engine runs (default: the root)."
                   pattern: ^([^/\\.][^/\\]*)(\/[^/\\.][^/\\]*)*$
                   maxLength: 255
                   type: string
                 variables:
-                  description: Variables; one of a key and type. Those of a run win.
+                  description: Variables, unique by key and type. The variables of a run override them.
                   maxItems: 500
                   type: array
                   items:
-                    description: A variable, with its value or where it is read.
+                    description: A variable, with its value or the source of its value.
                     x-kubernetes-validations:
                       - rule: has(self.value) != has(self.valueFrom)
-                        message: a variable has either value or valueFrom
+                        message: a variable must set exactly one of value and valueFrom
                       - rule: "!has(self.valueFrom) || has(self.valueFrom.secretKeyRef) != has(self.valueFrom.configMapKeyRef)"
-                        message: valueFrom has either secretKeyRef or configMapKeyRef
+                        message: valueFrom must set exactly one of secretKeyRef and configMapKeyRef
                       - rule: "!has(self.valueFormat) || self.valueFormat != 'hcl' || !has(self.variableType) || self.variableType == 'terraform'"
-                        message: "valueFormat hcl is only for terraform variables: the environment holds text"
+                        message: "valueFormat hcl is only for terraform variables: environment variables are plain text"
                     type: object
                     properties:
                       key:
@@ -194,11 +194,11 @@ spec:
                         maxLength: 253
                         type: string
                       value:
-                        description: Its value; excludes valueFrom.
+                        description: Value of the variable. Mutually exclusive with valueFrom.
                         maxLength: 65536
                         type: string
                       valueFrom:
-                        description: Where the value is read, with the account of the workspace, when a run begins.
+                        description: Source of the value, read with the workspace's service account when a run starts.
                         type: object
                         properties:
                           secretKeyRef:
@@ -211,7 +211,7 @@ spec:
                                 maxLength: 253
                                 type: string
                               key:
-                                description: Key in it.
+                                description: Key within the object.
                                 minLength: 1
                                 maxLength: 253
                                 type: string
@@ -228,7 +228,7 @@ spec:
                                 maxLength: 253
                                 type: string
                               key:
-                                description: Key in it.
+                                description: Key within the object.
                                 minLength: 1
                                 maxLength: 253
                                 type: string
@@ -236,64 +236,64 @@ spec:
                               - name
                               - key
                       variableType:
-                        description: "terraform (default): an input variable; environment: a variable of the process."
+                        description: terraform (default) for an input variable, or environment for an environment variable.
                         enum:
                           - terraform
                           - environment
                         type: string
                       valueFormat:
-                        description: "string (default), or hcl: an expression. Only of terraform variables."
+                        description: string (default), or hcl for an HCL expression. hcl is valid only for terraform variables.
                         enum:
                           - string
                           - hcl
                         type: string
                       sensitive:
-                        description: Whether logs must not show the value (default false).
+                        description: Whether to redact the value in logs (default false).
                         type: boolean
                     required:
                       - key
                 serviceAccountName:
-                  description: Account that reads configuration, variables and outputs of others, and in k8s runs the engine.
+                  description: Service account that reads the configuration, variables and remote outputs. In k8s mode, it also runs the engine.
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                   maxLength: 253
                   type: string
                 executionMode:
-                  description: "Where the engine runs: local (default, beside the worker), agent (a host of a pool) or k8s (a Job)."
+                  description: "Where the engine runs: local (default, on the worker's host), agent (on a host of an agent pool) or k8s (in a Job)."
                   enum:
                     - local
                     - agent
                     - k8s
                   type: string
                 agentPool:
-                  description: Pool of hosts; for executionMode agent.
+                  description: Name of the agent pool. Required for executionMode agent.
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                   maxLength: 253
                   type: string
                 job:
-                  description: The Job; for executionMode k8s.
+                  description: Job settings. Required for executionMode k8s.
                   type: object
                   properties:
                     image:
-                      description: Image with the engine and the runner.
+                      description: Container image that contains the engine and the runner.
                       minLength: 1
                       maxLength: 1024
                       type: string
                     resources:
-                      description: Resources of the container.
+                      description: Compute resources of the container.
                       type: object
                       properties:
                         requests:
-                          description: What is set aside.
+                          description: Resource requests.
                           type: object
                           additionalProperties:
                             type: string
                         limits:
-                          description: What it may use at most.
+                          description: Resource limits.
                           type: object
                           additionalProperties:
                             type: string
                     terminationGracePeriodSeconds:
-                      description: What an interrupted engine may take to save its state (default 3600).
+                      description: Seconds that an interrupted engine has to save its state (default 3600).
                       type: integer
                       format: int32
                       minimum: 60
@@ -304,18 +304,18 @@ spec:
                   description: Whether plans are applied without an approval (default false).
                   type: boolean
                 planOnly:
-                  description: Whether nothing may be applied here (default false).
+                  description: Whether applies are forbidden in this workspace (default false).
                   type: boolean
                 approval:
-                  description: What approves an apply.
+                  description: Approval rules for applies.
                   type: object
                   properties:
                     approvers:
-                      description: "Who may answer. Absent: whoever has the verb approve on the workspace."
+                      description: Who may approve or reject. If omitted, anyone with the approve verb on the workspace.
                       type: object
                       properties:
                         users:
-                          description: Users, by name.
+                          description: User names.
                           maxItems: 100
                           type: array
                           items:
@@ -323,7 +323,7 @@ spec:
                             maxLength: 253
                             type: string
                         groups:
-                          description: Groups, by name.
+                          description: Group names.
                           maxItems: 100
                           type: array
                           items:
@@ -331,16 +331,16 @@ spec:
                             maxLength: 253
                             type: string
                     quorum:
-                      description: How many have to approve (default 1).
+                      description: Number of approvals required (default 1).
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 10
                     excludeRequester:
-                      description: Whether who asked for the run may not approve it (default false).
+                      description: Whether the user who requested the run is barred from approving it (default false).
                       type: boolean
                     timeout:
-                      description: How long a run waits for an answer before it is cancelled (default 24h, at most 720h).
+                      description: How long a run waits for approval before it is canceled (default 24h, at most 720h).
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                       x-kubernetes-validations:
@@ -348,7 +348,7 @@ spec:
                           message: must be more than 0s and at most 720h
                       type: string
                 maxConcurrentPlans:
-                  description: Runs that only plan, at once (default 5).
+                  description: Maximum number of concurrent plan-only runs (default 5).
                   type: integer
                   format: int32
                   minimum: 1
@@ -364,19 +364,19 @@ spec:
                   maxLength: 32
                   type: string
                 lockTimeout:
-                  description: How long a run waits for a person's engine that holds the state (default 10m).
+                  description: How long a run waits for a state lock that a user's engine holds (default 10m).
                   pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                   maxLength: 32
                   type: string
                 locked:
-                  description: Whether nothing is begun here, plans included (default false).
+                  description: Whether the workspace is locked, so that no runs start, including plans (default false).
                   type: boolean
                 lockReason:
-                  description: Why it is locked, for whoever waits.
+                  description: Why the workspace is locked. Shown on waiting runs.
                   maxLength: 1000
                   type: string
                 outputsSharing:
-                  description: "Who may read the outputs: none (default), all workspaces of the cluster, or outputsAllowed."
+                  description: "Which workspaces may read the outputs: none (default), all in the cluster, or specific (those in outputsAllowed)."
                   enum:
                     - none
                     - all
@@ -398,12 +398,12 @@ spec:
                     type: object
                     properties:
                       dataName:
-                        description: Name of the data source terraform_remote_state.
+                        description: Name of the terraform_remote_state data source.
                         pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
                         maxLength: 253
                         type: string
                       sourceWorkspace:
-                        description: "The workspace whose outputs it has: a name, or namespace/name."
+                        description: "The workspace whose outputs are read: name or namespace/name."
                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?(\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$
                         maxLength: 317
                         type: string
@@ -411,7 +411,7 @@ spec:
                       - dataName
                       - sourceWorkspace
                 runTasks:
-                  description: Tasks that are called. An entry stands in the place of a global task of the same name.
+                  description: Run tasks to call. An entry replaces a global task with the same name.
                   maxItems: 50
                   type: array
                   items:
@@ -423,7 +423,7 @@ spec:
                         maxLength: 253
                         type: string
                       stages:
-                        description: When it is called.
+                        description: Stages at which the task is called.
                         minItems: 1
                         maxItems: 4
                         type: array
@@ -435,19 +435,19 @@ spec:
                             - post_apply
                           type: string
                       enforcementLevel:
-                        description: "advisory (default): shown; mandatory: a run fails that it does not pass."
+                        description: advisory (default) only reports the result; mandatory fails the run if the task does not pass.
                         enum:
                           - advisory
                           - mandatory
                         type: string
                       enabled:
-                        description: Whether it is called (default true).
+                        description: Whether the task is called (default true).
                         type: boolean
                     required:
                       - name
                       - stages
                 notifications:
-                  description: Who is told of runs.
+                  description: Targets that receive notifications about runs.
                   maxItems: 50
                   type: array
                   items:
@@ -459,7 +459,7 @@ spec:
                         maxLength: 253
                         type: string
                       events:
-                        description: What it is told of (default task_completed, task_failed).
+                        description: Events to send (default task_completed, task_failed).
                         maxItems: 11
                         type: array
                         items:
@@ -477,23 +477,23 @@ spec:
                             - attention_required
                           type: string
                       enabled:
-                        description: Whether it is told (default true).
+                        description: Whether notifications are sent (default true).
                         type: boolean
                     required:
                       - name
                 driftCheckEnabled:
-                  description: Whether what exists is compared with the state from time to time (default true).
+                  description: Whether the real infrastructure is periodically compared with the state (default true).
                   type: boolean
                 driftCheckStartTime:
-                  description: Begin of the window for these checks (default 07:00:00).
+                  description: Start of the daily window for drift checks (default 07:00:00).
                   pattern: ^([01][0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9])?$
                   type: string
                 driftCheckEndTime:
-                  description: "End of the window; before its begin: on the next day (default 22:00:00)."
+                  description: End of the window (default 22:00:00). If it is earlier than the start, the window ends on the next day.
                   pattern: ^([01][0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9])?$
                   type: string
                 driftCheckInterval:
-                  description: Minutes between two checks (default 1440).
+                  description: Minutes between drift checks (default 1440).
                   type: integer
                   format: int32
                   minimum: 15
@@ -504,13 +504,13 @@ spec:
                   maxLength: 64
                   type: string
                 deletionPolicy:
-                  description: "Whether a workspace whose state has resources can be deleted: Refuse (default), or Orphan: they stay, and the state is kept for a workspace that adopts it."
+                  description: What happens when a workspace whose state has resources is deleted. Refuse (default) blocks the deletion. Orphan leaves the resources in place and keeps the state for a workspace that adopts it.
                   enum:
                     - Refuse
                     - Orphan
                   type: string
                 historyLimit:
-                  description: Ended runs that are kept (default 50).
+                  description: Number of finished runs to keep (default 50).
                   type: integer
                   format: int32
                   minimum: 1
@@ -518,11 +518,11 @@ spec:
               required:
                 - configuration
             status:
-              description: What is known of a workspace.
+              description: Observed state of the workspace.
               type: object
               properties:
                 state:
-                  description: State after the newest run.
+                  description: State after the latest run.
                   enum:
                     - created
                     - planning
@@ -534,51 +534,51 @@ spec:
                     - needs_reconcile
                   type: string
                 lock:
-                  description: "Who may change the state now; absent: nobody."
+                  description: The current holder of the state lock. Absent if the state is not locked.
                   type: object
                   properties:
                     kind:
-                      description: Who holds the state.
+                      description: Type of the lock holder.
                       enum:
                         - user
                         - run
                         - recovery
                       type: string
                     holder:
-                      description: Run, or person.
+                      description: The run or user that holds the lock.
                       maxLength: 512
                       type: string
                     since:
-                      description: Since when.
+                      description: When the lock was acquired.
                       type: string
                       format: date-time
                     reason:
-                      description: Why, where somebody said so.
+                      description: Reason for the lock, if one was given.
                       maxLength: 1000
                       type: string
                   required:
                     - kind
                     - holder
                 stateVersion:
-                  description: The newest state.
+                  description: The latest state version.
                   type: object
                   properties:
                     serial:
-                      description: Serial of the newest state.
+                      description: Serial of the latest state.
                       type: integer
                       format: int64
                       minimum: 0
                     lineage:
-                      description: Its lineage.
+                      description: Lineage of the state.
                       maxLength: 253
                       type: string
                     turn:
-                      description: Turn in which it was written.
+                      description: Turn in which the state was written.
                       type: integer
                       format: int64
                       minimum: 0
                     resourceCount:
-                      description: Resources in it.
+                      description: Number of resources in the state.
                       type: integer
                       format: int64
                       minimum: 0
@@ -587,33 +587,33 @@ spec:
                     - lineage
                     - turn
                 currentRun:
-                  description: Run that has the turn to change the state.
+                  description: The run that currently holds the workspace and may change its state.
                   maxLength: 253
                   type: string
                 waitingRuns:
-                  description: Runs that wait for their turn.
+                  description: Number of queued runs.
                   type: integer
                   format: int64
                   minimum: 0
                 drift:
-                  description: What the last check for drift found.
+                  description: Result of the last drift check.
                   type: object
                   properties:
                     hasDrift:
-                      description: Whether something was found to be different.
+                      description: Whether drift was detected.
                       type: boolean
                     driftCount:
-                      description: How many resources differ.
+                      description: Number of drifted resources.
                       type: integer
                       format: int64
                       minimum: 0
                     totalResources:
-                      description: Of how many.
+                      description: Total number of resources.
                       type: integer
                       format: int64
                       minimum: 0
                     checkStatus:
-                      description: How the last check went.
+                      description: Status of the last check.
                       enum:
                         - pending
                         - running
@@ -622,19 +622,19 @@ spec:
                         - skipped
                       type: string
                     errorMessage:
-                      description: Why it failed or was skipped.
+                      description: Why the check failed or was skipped.
                       maxLength: 4096
                       type: string
                     lastCheckAt:
-                      description: When it was.
+                      description: Time of the last check.
                       type: string
                       format: date-time
                     digest:
-                      description: "Digest of what differs: tells a new drift from a known one."
+                      description: Digest of the drift, used to distinguish new drift from known drift.
                       maxLength: 64
                       type: string
                     resources:
-                      description: Addresses of what differs; 50 at most.
+                      description: Addresses of the drifted resources, at most 50.
                       maxItems: 50
                       type: array
                       items:
@@ -644,7 +644,7 @@ spec:
                     - hasDrift
                     - checkStatus
                 inDoubt:
-                  description: What may or may not exist after an apply whose end is unknown.
+                  description: Resources that may or may not exist after an apply with an unknown outcome.
                   maxItems: 200
                   type: array
                   items:
@@ -655,34 +655,34 @@ spec:
                         maxLength: 4096
                         type: string
                       action:
-                        description: What was to happen to it.
+                        description: The action that was attempted.
                         maxLength: 32
                         type: string
                       id:
-                        description: Its id, where one is known.
+                        description: ID of the resource, if known.
                         maxLength: 1024
                         type: string
                     required:
                       - address
                       - action
                 mirrored:
-                  description: The newest update that the status shows.
+                  description: The latest workflow update that this status reflects.
                   type: object
                   properties:
                     epoch:
-                      description: Number of the workflow in the life of the object.
+                      description: Epoch of the workflow that sent the update.
                       type: integer
                       format: int64
                       minimum: 1
                     sequence:
-                      description: Number of its newest update.
+                      description: Sequence number of its latest update.
                       type: integer
                       format: int64
                   required:
                     - epoch
                     - sequence
                 observedGeneration:
-                  description: Generation of the spec that the status speaks of.
+                  description: Generation of the spec that this status reflects.
                   type: integer
                   format: int64
                 conditions:
@@ -706,7 +706,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -717,7 +717,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:
@@ -727,28 +727,28 @@ spec:
                       - reason
                       - message
                 temporal:
-                  description: The workflow that looks after the workspace.
+                  description: The Temporal workflow that manages the workspace.
                   type: object
                   properties:
                     epoch:
-                      description: Number of the workflow in the life of the object.
+                      description: Counts the workflows that this object has had, starting at 1.
                       type: integer
                       format: int64
                       minimum: 1
                     workflowId:
-                      description: Its id.
+                      description: Temporal workflow ID.
                       maxLength: 1000
                       type: string
                     firstRunId:
-                      description: The run it began with.
+                      description: Temporal run ID of the first execution.
                       maxLength: 64
                       type: string
                     namespaceId:
-                      description: Namespace of Temporal, by id.
+                      description: ID of the Temporal namespace.
                       maxLength: 64
                       type: string
                     clusterId:
-                      description: Server of Temporal, by id.
+                      description: ID of the Temporal cluster.
                       maxLength: 64
                       type: string
                   required:

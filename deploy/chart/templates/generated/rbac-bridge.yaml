@@ -15,22 +15,22 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drworkflows/status, drplans/status, drplanexecutions/status]
     verbs: [patch]
-  # Labels on plans; labels, stamps and the finalizer on executions.
+  # Sets labels on plans, and labels, stamps and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans, drplanexecutions]
     verbs: [patch]
-  # Executions of nested plans, owned by the execution that they are part of.
+  # Creates executions for nested plans, owned by the parent execution.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create]
-  # Removes ended executions where historyLimit or ttlSecondsAfterFinished asks for it.
+  # Deletes finished executions according to historyLimit and ttlSecondsAfterFinished.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [delete]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions/finalizers]
     verbs: [update]
-  # What plans may do.
+  # Checks plans against policies.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [get, list, watch]
@@ -45,33 +45,33 @@ rules:
       - runtriggers/status
       - notificationtargets/status
     verbs: [patch]
-  # The finalizer.
+  # To add and remove the finalizer.
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns]
     verbs: [patch]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces/finalizers, terraformruns/finalizers]
     verbs: [update]
-  # Runs that follow others, look for drift or reconcile; ended ones beyond historyLimit.
+  # To create triggered, drift check and reconcile runs, and to delete finished runs beyond historyLimit.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, delete]
   # end of kinds
-  # Snapshots of what runs execute, in the plans' namespaces; those that no execution names are removed.
+  # Run snapshots in the plans' namespaces. The bridge deletes those that no execution references.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [get, list, create, patch, delete]
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create]
-  # Whether the controller that it takes over from still runs. Not needed with DROVER_PREVIOUS_CONTROLLER="".
+  # To check whether the previous controller is still running. Not needed with DROVER_PREVIOUS_CONTROLLER="".
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [get, list]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
-  # Its uid tells this cluster from others.
+  # The UID of this namespace identifies the cluster.
   - apiGroups: ['']
     resources: [namespaces]
     resourceNames: [kube-system]
@@ -92,8 +92,8 @@ subjects:
     name: drover-bridge
     namespace: {{ .Release.Namespace }}
 ---
-# The keys by which bridge and worker vouch for what passes through Temporal: the first bridge makes them. And the words by
-# which this installation claims its cluster id.
+# The seal keys, which the bridge and the worker use to authenticate payloads that pass through Temporal, and this
+# installation's claim on its cluster ID. The first bridge to start creates the keys.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -116,7 +116,7 @@ rules:
     resources: [configmaps]
     resourceNames: [drover-claim]
     verbs: [get, update]
-  # By which bridges know of each other.
+  # Bridge replicas discover each other through Leases.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create, delete, list, patch]
@@ -138,7 +138,7 @@ subjects:
     namespace: {{ .Release.Namespace }}
 {{- if .Values.bridge.codec.enabled }}
 ---
-# Only for the codec endpoint (--codec-port): who asks, and may they decode?
+# Only for the codec endpoint (--codec-port), to authenticate callers and check that they may decode.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

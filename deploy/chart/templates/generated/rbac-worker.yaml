@@ -8,17 +8,17 @@ metadata:
   labels:
     {{- include "drover.labels" $ | nindent 4 }}
 rules:
-  # Its uid tells this cluster from others.
+  # The UID of this namespace identifies the cluster.
   - apiGroups: ['']
     resources: [namespaces]
     resourceNames: [kube-system]
     verbs: [get]
   # kinds of worker, by `npm run generate`
-  # What plans may do: asked again before each action.
+  # Rechecks policies before each action.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [list]
-  # What a ping calls, and with which key.
+  # To read the endpoint and the key reference for a ping.
   - apiGroups: [iac.drover.dev]
     resources: [runtasks]
     verbs: [get]
@@ -40,8 +40,8 @@ subjects:
     namespace: {{ .Release.Namespace }}
 {{- if .Values.clusternet.enabled }}
 ---
-# How Clusternet's proxy is called, to see in member clusters what waitReady waits for. Leave these two out where
-# Clusternet is not installed: see docs/plans/clusternet.md.
+# For calling Clusternet's proxy, so that waitReady can check readiness in member clusters. Omit these two rules if
+# Clusternet is not installed; see docs/plans/clusternet.md.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -75,8 +75,7 @@ subjects:
     namespace: {{ .Release.Namespace }}
 {{- end }}
 ---
-# The keys by which the worker tells what bridge and worker vouch for from what was forged, and the words by which this
-# installation claims its cluster id.
+# The seal keys, which the worker uses to reject forged payloads, and this installation's claim on its cluster ID.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -110,7 +109,7 @@ subjects:
     name: drover-worker
     namespace: {{ .Release.Namespace }}
 ---
-# Bound by RoleBindings only, so that it reaches the namespaces of plans and no others.
+# Bind it only with RoleBindings, so that it applies only to namespaces that hold plans.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -118,11 +117,11 @@ metadata:
   labels:
     {{- include "drover.labels" $ | nindent 4 }}
 rules:
-  # Snapshots of what runs execute.
+  # Run snapshots.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [get]
-  # The state of objects before an action changes them: what a revert restores.
+  # The state of objects before an action changes them, which a revert restores.
   - apiGroups: ['']
     resources: [secrets]
     verbs: [get, create, patch]

@@ -25,7 +25,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Gets the storage of a managed cluster ready for a failover. Drover writes its spec, the storage its status.
+          description: Prepares the storage of a managed cluster for a failover. Drover writes the spec, and the storage provider writes the status.
           required:
             - spec
           properties:
@@ -38,17 +38,17 @@ spec:
             metadata:
               type: object
             spec:
-              description: Which storage is to get ready.
+              description: The storage to put into maintenance mode.
               type: object
               properties:
                 storageProvisioner:
                   description: The storage driver.
                   type: string
                 targetID:
-                  description: The replication that it is for.
+                  description: ID of the replication that the mode applies to.
                   type: string
                 modes:
-                  description: What the storage is to get ready for.
+                  description: The operations that the storage must prepare for.
                   maxItems: 10000
                   type: array
                   items:
@@ -58,11 +58,11 @@ spec:
               required:
                 - storageProvisioner
             status:
-              description: What the storage reports.
+              description: The state reported by the storage provider.
               type: object
               properties:
                 state:
-                  description: How far the storage is.
+                  description: Progress of the storage toward the requested modes.
                   enum:
                     - Unknown
                     - Error
@@ -70,7 +70,7 @@ spec:
                     - Completed
                   type: string
                 observedGeneration:
-                  description: The generation that the status speaks of.
+                  description: The generation that this status describes.
                   type: integer
                   format: int64
                 conditions:
@@ -94,7 +94,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -105,7 +105,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:

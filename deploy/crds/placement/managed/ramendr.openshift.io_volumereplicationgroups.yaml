@@ -23,15 +23,15 @@ spec:
         - name: desiredState
           type: string
           jsonPath: .spec.replicationState
-          description: What the hub wants
+          description: Replication state that the hub requests
         - name: currentState
           type: string
           jsonPath: .status.state
-          description: What the volumes are
+          description: Current state of the volumes
       schema:
         openAPIV3Schema:
           type: object
-          description: The volumes of an application on a managed cluster. Drover writes its spec, Ramen's cluster operator its status.
+          description: The volumes of an application on a managed cluster. Drover writes the spec, and Ramen's cluster operator writes the status.
           required:
             - spec
           properties:
@@ -44,7 +44,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What the hub wants of the volumes of an application on one cluster.
+              description: The desired state of an application's volumes on one cluster.
               type: object
               properties:
                 pvcSelector:
@@ -52,12 +52,12 @@ spec:
                   type: object
                   properties:
                     matchLabels:
-                      description: Labels that must all be there.
+                      description: Labels that must all match.
                       type: object
                       additionalProperties:
                         type: string
                     matchExpressions:
-                      description: Requirements that must all hold.
+                      description: Requirements that must all be met.
                       maxItems: 100
                       type: array
                       items:
@@ -65,7 +65,7 @@ spec:
                         type: object
                         properties:
                           key:
-                            description: The label.
+                            description: The label key.
                             type: string
                           operator:
                             description: In, NotIn, Exists or DoesNotExist.
@@ -80,20 +80,20 @@ spec:
                           - key
                           - operator
                 replicationState:
-                  description: "primary: this cluster writes. secondary: it receives."
+                  description: "primary: this cluster accepts writes. secondary: it receives replicated data."
                   type: string
                 s3Profiles:
-                  description: The stores of both clusters.
+                  description: The S3 profiles of both clusters.
                   maxItems: 10000
                   type: array
                   items:
                     type: string
                 async:
-                  description: "Regional: storage that is replicated at an interval, as the DRPolicy says."
+                  description: "Regional: storage that is replicated on the schedule of the DRPolicy."
                   type: object
                   properties:
                     peerClasses:
-                      description: Read and passed on; never discovered or cleared.
+                      description: Drover passes these on, but never discovers or clears them.
                       maxItems: 10000
                       type: array
                       items:
@@ -105,22 +105,22 @@ spec:
                             description: Name of the StorageClass on both clusters.
                             type: string
                           storageID:
-                            description: The storages behind it.
+                            description: IDs of the backing storage systems.
                             maxItems: 10000
                             type: array
                             items:
                               type: string
                           replicationID:
-                            description: The replication between them.
+                            description: ID of the replication between the storage systems.
                             type: string
                           clusterIDs:
-                            description: Ids of the clusters.
+                            description: IDs of the clusters.
                             maxItems: 10000
                             type: array
                             items:
                               type: string
                     schedulingInterval:
-                      description: Time between two syncs.
+                      description: Interval between syncs.
                       pattern: ^\d+[mhd]$
                       type: string
                     replicationClassSelector:
@@ -128,12 +128,12 @@ spec:
                       type: object
                       properties:
                         matchLabels:
-                          description: Labels that must all be there.
+                          description: Labels that must all match.
                           type: object
                           additionalProperties:
                             type: string
                         matchExpressions:
-                          description: Requirements that must all hold.
+                          description: Requirements that must all be met.
                           maxItems: 100
                           type: array
                           items:
@@ -141,7 +141,7 @@ spec:
                             type: object
                             properties:
                               key:
-                                description: The label.
+                                description: The label key.
                                 type: string
                               operator:
                                 description: In, NotIn, Exists or DoesNotExist.
@@ -160,12 +160,12 @@ spec:
                       type: object
                       properties:
                         matchLabels:
-                          description: Labels that must all be there.
+                          description: Labels that must all match.
                           type: object
                           additionalProperties:
                             type: string
                         matchExpressions:
-                          description: Requirements that must all hold.
+                          description: Requirements that must all be met.
                           maxItems: 100
                           type: array
                           items:
@@ -173,7 +173,7 @@ spec:
                             type: object
                             properties:
                               key:
-                                description: The label.
+                                description: The label key.
                                 type: string
                               operator:
                                 description: In, NotIn, Exists or DoesNotExist.
@@ -192,12 +192,12 @@ spec:
                       type: object
                       properties:
                         matchLabels:
-                          description: Labels that must all be there.
+                          description: Labels that must all match.
                           type: object
                           additionalProperties:
                             type: string
                         matchExpressions:
-                          description: Requirements that must all hold.
+                          description: Requirements that must all be met.
                           maxItems: 100
                           type: array
                           items:
@@ -205,7 +205,7 @@ spec:
                             type: object
                             properties:
                               key:
-                                description: The label.
+                                description: The label key.
                                 type: string
                               operator:
                                 description: In, NotIn, Exists or DoesNotExist.
@@ -226,7 +226,7 @@ spec:
                   type: object
                   properties:
                     peerClasses:
-                      description: Read and passed on; never discovered or cleared.
+                      description: Drover passes these on, but never discovers or clears them.
                       maxItems: 10000
                       type: array
                       items:
@@ -238,16 +238,16 @@ spec:
                             description: Name of the StorageClass on both clusters.
                             type: string
                           storageID:
-                            description: The storages behind it.
+                            description: IDs of the backing storage systems.
                             maxItems: 10000
                             type: array
                             items:
                               type: string
                           replicationID:
-                            description: The replication between them.
+                            description: ID of the replication between the storage systems.
                             type: string
                           clusterIDs:
-                            description: Ids of the clusters.
+                            description: IDs of the clusters.
                             maxItems: 10000
                             type: array
                             items:
@@ -257,32 +257,32 @@ spec:
                   type: object
                   properties:
                     disabled:
-                      description: Always true in what Drover writes.
+                      description: Drover always sets this to true.
                       type: boolean
                     rdSpec:
-                      description: "Destinations. Not read: VolSync is not supported."
+                      description: "Destinations. Ignored: VolSync is not supported."
                       maxItems: 10000
                       type: array
                       items:
-                        description: As VolSync needs it.
+                        description: A VolSync-specific entry.
                         x-kubernetes-preserve-unknown-fields: true
                         type: object
                     rsSpec:
-                      description: "Sources. Not read: VolSync is not supported."
+                      description: "Sources. Ignored: VolSync is not supported."
                       maxItems: 10000
                       type: array
                       items:
-                        description: As VolSync needs it.
+                        description: A VolSync-specific entry.
                         x-kubernetes-preserve-unknown-fields: true
                         type: object
                 prepareForFinalSync:
-                  description: "Relocate: keep the volumes when the workload goes."
+                  description: "Relocate: keep the volumes when the workload is removed."
                   type: boolean
                 runFinalSync:
-                  description: "Relocate: sync once more, after the workload has gone."
+                  description: "Relocate: run a final sync after the workload has been removed."
                   type: boolean
                 action:
-                  description: Why the state changes. A secondary with Failover gives its data up and resyncs.
+                  description: The reason for the state change. With Failover, a secondary discards its data and resyncs.
                   enum:
                     - Failover
                     - Relocate
@@ -295,17 +295,17 @@ spec:
                   type: object
                   properties:
                     captureInterval:
-                      description: Time between two captures, such as 5m.
+                      description: Interval between captures, such as 5m.
                       type: string
                     recipeRef:
-                      description: The Recipe that orders capture and recovery. It must exist on both clusters.
+                      description: The Recipe that defines the order of capture and recovery. It must exist on both clusters.
                       type: object
                       properties:
                         name:
                           description: Name of the Recipe.
                           type: string
                         namespace:
-                          description: Its namespace.
+                          description: Namespace of the Recipe.
                           type: string
                     recipeParameters:
                       description: Parameters of the Recipe.
@@ -320,12 +320,12 @@ spec:
                       type: object
                       properties:
                         matchLabels:
-                          description: Labels that must all be there.
+                          description: Labels that must all match.
                           type: object
                           additionalProperties:
                             type: string
                         matchExpressions:
-                          description: Requirements that must all hold.
+                          description: Requirements that must all be met.
                           maxItems: 100
                           type: array
                           items:
@@ -333,7 +333,7 @@ spec:
                             type: object
                             properties:
                               key:
-                                description: The label.
+                                description: The label key.
                                 type: string
                               operator:
                                 description: In, NotIn, Exists or DoesNotExist.
@@ -358,14 +358,14 @@ spec:
                 - replicationState
                 - s3Profiles
             status:
-              description: What the cluster reports.
+              description: The state reported by the managed cluster.
               type: object
               properties:
                 state:
                   description: Primary, Secondary or Unknown.
                   type: string
                 observedGeneration:
-                  description: The generation that the status speaks of. An older one proves nothing.
+                  description: The generation that this status describes. The status of an older generation is not trusted.
                   type: integer
                   format: int64
                 conditions:
@@ -389,7 +389,7 @@ spec:
                           - Unknown
                         type: string
                       observedGeneration:
-                        description: Generation of the spec that the condition speaks of.
+                        description: Generation of the spec that the condition is based on.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -400,7 +400,7 @@ spec:
                         description: Stable CamelCase reason.
                         type: string
                       message:
-                        description: Explanation for a person.
+                        description: Human-readable details.
                         maxLength: 32768
                         type: string
                     required:
@@ -410,38 +410,38 @@ spec:
                       - reason
                       - message
                 protectedPVCs:
-                  description: The claims that it protects.
+                  description: The protected PersistentVolumeClaims.
                   maxItems: 10000
                   type: array
                   items:
-                    description: A claim that is protected.
+                    description: A protected PersistentVolumeClaim.
                     x-kubernetes-preserve-unknown-fields: true
                     type: object
                     properties:
                       name:
-                        description: Name of the claim.
+                        description: Name of the PersistentVolumeClaim.
                         type: string
                       namespace:
-                        description: Its namespace.
+                        description: Namespace of the PersistentVolumeClaim.
                         type: string
                       protectedByVolSync:
-                        description: If true, Drover does not take the application over.
+                        description: If true, Drover does not manage the application.
                         type: boolean
                       storageClassName:
-                        description: Its StorageClass.
+                        description: Name of the StorageClass.
                         type: string
                       csiProvisioner:
                         description: The storage driver.
                         type: string
                       storageID:
-                        description: The storage that holds it.
+                        description: The storage system that holds the volume.
                         type: object
                         properties:
                           id:
-                            description: Its id.
+                            description: The ID.
                             type: string
                           modes:
-                            description: The MaintenanceModes that it needs.
+                            description: The required MaintenanceModes.
                             maxItems: 10000
                             type: array
                             items:
@@ -449,14 +449,14 @@ spec:
                                 - Failover
                               type: string
                       replicationID:
-                        description: The replication that copies it.
+                        description: The replication that copies the volume.
                         type: object
                         properties:
                           id:
-                            description: Its id.
+                            description: The ID.
                             type: string
                           modes:
-                            description: The MaintenanceModes that it needs.
+                            description: The required MaintenanceModes.
                             maxItems: 10000
                             type: array
                             items:
@@ -464,7 +464,7 @@ spec:
                                 - Failover
                               type: string
                       conditions:
-                        description: Those of the group, for this claim.
+                        description: The conditions of the group, evaluated for this claim.
                         x-kubernetes-list-type: map
                         x-kubernetes-list-map-keys:
                           - type
@@ -484,7 +484,7 @@ spec:
                                 - Unknown
                               type: string
                             observedGeneration:
-                              description: Generation of the spec that the condition speaks of.
+                              description: Generation of the spec that the condition is based on.
                               type: integer
                               format: int64
                             lastTransitionTime:
@@ -495,7 +495,7 @@ spec:
                               description: Stable CamelCase reason.
                               type: string
                             message:
-                              description: Explanation for a person.
+                              description: Human-readable details.
                               maxLength: 32768
                               type: string
                           required:
@@ -505,18 +505,18 @@ spec:
                             - reason
                             - message
                       lastSyncTime:
-                        description: When it was last synced.
+                        description: When the volume was last synced.
                         type: string
                         format: date-time
                       lastSyncDuration:
-                        description: How long that took.
+                        description: How long the last sync took.
                         type: string
                       lastSyncBytes:
-                        description: How many bytes it moved.
+                        description: Bytes transferred by the last sync.
                         type: integer
                         format: int64
                 pvcgroups:
-                  description: Its consistency groups.
+                  description: The consistency groups.
                   maxItems: 10000
                   type: array
                   items:
@@ -524,47 +524,47 @@ spec:
                     type: object
                     properties:
                       grouped:
-                        description: Claims that are synced together.
+                        description: PersistentVolumeClaims that are synced together.
                         maxItems: 10000
                         type: array
                         items:
                           type: string
                 rdInfo:
-                  description: "Where destinations listen. Not read: VolSync is not supported."
+                  description: "Endpoints of the replication destinations. Ignored: VolSync is not supported."
                   maxItems: 10000
                   type: array
                   items:
-                    description: As VolSync needs it.
+                    description: A VolSync-specific entry.
                     x-kubernetes-preserve-unknown-fields: true
                     type: object
                 prepareForFinalSyncComplete:
-                  description: The workload may go.
+                  description: The workload can be removed.
                   type: boolean
                 finalSyncComplete:
-                  description: The final sync has ended.
+                  description: The final sync has completed.
                   type: boolean
                 kubeObjectProtection:
                   description: Captures of Kubernetes objects.
                   type: object
                   properties:
                     captureToRecoverFrom:
-                      description: The newest complete capture.
+                      description: The latest complete capture.
                       type: object
                       properties:
                         number:
-                          description: Its number.
+                          description: Number of the capture.
                           type: integer
                           format: int64
                         startTime:
-                          description: When it began.
+                          description: When the capture started.
                           type: string
                           format: date-time
                         endTime:
-                          description: When it ended.
+                          description: When the capture ended.
                           type: string
                           format: date-time
                 lastUpdateTime:
-                  description: When the status was written. Of two copies in the stores the newer counts.
+                  description: When the status was written. If the S3 stores hold two copies, the newer one is used.
                   type: string
                   format: date-time
                 lastGroupSyncTime:
@@ -575,6 +575,6 @@ spec:
                   description: How long the last sync took.
                   type: string
                 lastGroupSyncBytes:
-                  description: How many bytes it moved.
+                  description: Bytes transferred by the last sync.
                   type: integer
                   format: int64
