@@ -234,7 +234,7 @@ function cacheMetrics(registry: Registry): CacheMetrics {
 function temporalMetrics(registry: Registry): BridgeMetrics['temporalAnswered'] {
   const reachable = new Gauge({
     name: 'drover_bridge_temporal_reachable',
-    help: '1 if Temporal responded to the last check, otherwise 0. The check runs every ten seconds.',
+    help: 'Whether Temporal responded to the last check (1 or 0). The check runs every ten seconds.',
     registers: [registry],
   });
   return (answered) => {

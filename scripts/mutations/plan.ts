@@ -61,8 +61,8 @@ export const PLAN_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'api/core/redact.ts',
-        from: "clean.replaceAll(form, '[redacted]')",
-        to: "clean.replaceAll(form, form === '' ? '[redacted]' : form)",
+        from: 'clean.replaceAll(form, REDACTED)',
+        to: "clean.replaceAll(form, form === '' ? REDACTED : form)",
       },
     ],
     guards: [
@@ -82,9 +82,9 @@ export const PLAN_MUTATIONS: readonly Mutation[] = [
     // The identity check must be disabled too, or it would block every action.
     edits: [
       {
-        file: 'activities/core/identity.ts',
-        from: 'return { ok: true, kube: home.as({ user: identityName(run) }) };',
-        to: 'return { ok: true, kube: home };',
+        file: 'activities/plan/attempt/run-identity.ts',
+        from: 'return { ok: true, kube: management.as({ user: runIdentityName(run) }) };',
+        to: 'return { ok: true, kube: management };',
       },
       { file: 'activities/core/identity.ts', from: 'if (who !== user) {', to: "if (who === '') {" },
     ],

@@ -5,8 +5,13 @@ import { listRepositoryFiles } from './files.js';
 
 /** The extensions of files that may contain citations. */
 const CITING_EXTENSIONS = ['.ts', '.js', '.md', '.yaml', '.sh'];
-/** Recorded, copied and generated files, which are not checked. */
-const EXCLUDED = [/^test\/compat\/releases\//, /^test\/samples\//, /^deploy\/crds\//];
+/** Recorded, copied and generated files, and the text of released messages, which are not checked. */
+const EXCLUDED = [
+  /^test\/compat\/releases\//,
+  /^test\/samples\//,
+  /^deploy\/crds\//,
+  /^workflows\/placement\/(reworded|upgrade)-messages/,
+];
 
 export interface TextFile {
   path: string;

@@ -1,6 +1,5 @@
 /** A test environment of two member clusters with real API servers. The local environment is their parent cluster. */
 import { randomUUID } from 'node:crypto';
-import { expect } from 'vitest';
 import { pollUntilEqual } from '../support/poll-expect.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../kube/object.js';

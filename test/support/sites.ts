@@ -3,7 +3,6 @@
  * a random ID, so that test runs do not collide.
  */
 import { randomUUID } from 'node:crypto';
-import { expect } from 'vitest';
 import { pollUntilEqual } from './poll-expect.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';

@@ -237,10 +237,6 @@ const SINCE_0_1_0: Rewording = {
       'stop the workloads that use the volumes on {cluster}; delete the PersistentVolumeClaims of StatefulSets and discovered applications manually',
     ],
     [
-      'look at the storage replication between the clusters; if the peer is lost for good see "By hand" in docs/placement/overview.md',
-      'check the storage replication between the clusters; if the peer is permanently lost, see "Manual recovery" in the Drover manual',
-    ],
-    [
       'look at the VolumeReplicationGroup on {cluster}, conditions DataReady and ClusterDataReady, and at its S3 stores',
       'check the DataReady and ClusterDataReady conditions of the VolumeReplicationGroup on {cluster}, and its S3 stores',
     ],
@@ -251,10 +247,6 @@ const SINCE_0_1_0: Rewording = {
     [
       'end the other one; then `drover placement resolve {name} {plan}/pause/retry -n {namespace}`',
       'stop the other controller, then run `drover placement resolve {name} {plan}/pause/retry -n {namespace}`',
-    ],
-    [
-      'decide by hand which copy counts: see "Two primaries" in docs/placement/overview.md',
-      'decide which copy to keep: see "Two primaries" in the Drover manual',
     ],
     [
       'look at the storage replication between the clusters; if the peer is lost for good see "By hand" in docs/placement.md',

@@ -120,7 +120,7 @@ describe('renderValue', () => {
     expect(renderValue({ '{{ .params.name }}': 1 }, scope)).toEqual({ db: 1 });
     expect(failure(() => renderValue({ x: { taken: 1, '{{ .params.key }}': 2 } }, scope))).toMatchObject({
       reason: 'InvalidManifest',
-      message: expect.stringContaining('becomes "taken"') as string,
+      message: expect.stringContaining('renders to "taken"') as string,
     });
   });
 

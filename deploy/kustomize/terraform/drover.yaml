@@ -17,7 +17,7 @@ metadata:
     app.kubernetes.io/component: bridge
 spec:
   maxUnavailable: 1
-  # Pods that are not ready do not keep a node from being drained.
+  # Unready pods must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -38,7 +38,7 @@ metadata:
     app.kubernetes.io/component: server
 spec:
   maxUnavailable: 1
-  # Pods that are not ready do not keep a node from being drained.
+  # Unready pods must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -58,7 +58,7 @@ metadata:
     app.kubernetes.io/component: worker
 spec:
   maxUnavailable: 1
-  # Pods that are not ready do not keep a node from being drained.
+  # Unready pods must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -102,7 +102,7 @@ metadata:
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
 ---
-# Where the command line finds it.
+# The CLI discovers the server here.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -134,22 +134,22 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drworkflows/status, drplans/status, drplanexecutions/status]
     verbs: [patch]
-  # Labels on plans; labels, stamps and the finalizer on executions.
+  # Sets labels on plans, and labels, stamps and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans, drplanexecutions]
     verbs: [patch]
-  # Executions of nested plans, owned by the execution that they are part of.
+  # Creates executions for nested plans, owned by the parent execution.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create]
-  # Removes ended executions where historyLimit or ttlSecondsAfterFinished asks for it.
+  # Deletes finished executions according to historyLimit and ttlSecondsAfterFinished.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [delete]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions/finalizers]
     verbs: [update]
-  # What plans may do.
+  # Checks plans against policies.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [get, list, watch]
@@ -164,40 +164,40 @@ rules:
       - runtriggers/status
       - notificationtargets/status
     verbs: [patch]
-  # The finalizer.
+  # To add and remove the finalizer.
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns]
     verbs: [patch]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces/finalizers, terraformruns/finalizers]
     verbs: [update]
-  # Runs that follow others, look for drift or reconcile; ended ones beyond historyLimit.
+  # To create triggered, drift check and reconcile runs, and to delete finished runs beyond historyLimit.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, delete]
   # end of kinds
-  # Snapshots of what runs execute, in the plans' namespaces; those that no execution names are removed.
+  # Run snapshots in the plans' namespaces. The bridge deletes those that no execution references.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [get, list, create, patch, delete]
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create]
-  # Whether the controller that it takes over from still runs. Not needed with DROVER_PREVIOUS_CONTROLLER="".
+  # To check whether the previous controller is still running. Not needed with DROVER_PREVIOUS_CONTROLLER="".
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [get, list]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
-  # Its uid tells this cluster from others.
+  # The UID of this namespace identifies the cluster.
   - apiGroups: ['']
     resources: [namespaces]
     resourceNames: [kube-system]
     verbs: [get]
 ---
-# What people may do with plans. The first two add to the ClusterRoles view, edit and admin of Kubernetes, so that whoever
-# has those in a namespace has these too. Verbs beside those of the API are explained in docs/plans/permissions.md.
+# ClusterRoles for users. The first two are aggregated into the built-in view, edit and admin ClusterRoles, so users
+# with those roles in a namespace get these permissions too. docs/plans/permissions.md explains the custom verbs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -213,7 +213,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drworkflows, drplans, drplanexecutions]
     verbs: [get, list, watch]
-  # Of use to those who view the whole cluster. Nobody but administrators may write them.
+  # Useful only with cluster-wide view access. Only administrators may write policies.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [get, list, watch]
@@ -222,8 +222,8 @@ rules:
     verbs: [get, list, watch]
   # end of kinds
 ---
-# Everything but status, which is the bridge's alone. Those who have edit may impersonate the service accounts of their
-# namespace already, so they may also use them.
+# Everything except status, which only the bridge writes. Users with the edit role can already impersonate the
+# ServiceAccounts in their namespace, so they also get the verb "use" on them.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -249,7 +249,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, apply, destroy, approve, override, cancel, interrupt, kill, lock, unlock, trigger]
-  # States have secrets, as the Secrets of the namespace do.
+  # State contains secrets, like the Secrets in the namespace.
   - apiGroups: [iac.drover.dev]
     resources: [workspaces/state]
     verbs: [get, update]
@@ -257,13 +257,13 @@ rules:
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
-  # Pools of hosts that runs may be carried out on, by name; there are no objects of this kind.
+  # The host pools that runs may use, by name. This resource exists only for RBAC and has no objects.
   - apiGroups: [iac.drover.dev]
     resources: [agentpools]
     verbs: [use]
 ---
-# For the people on duty, by a RoleBinding in a namespace: they run plans and write none. They also need the verb "use" on
-# the service accounts that the plans act as, by name: see plan-namespace.yaml.
+# For on-call users, who can run plans but not edit them. Bind it with a RoleBinding. They also need the verb "use" on
+# each ServiceAccount that the plans act as; see plan-namespace.yaml.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -281,7 +281,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
     verbs: [execute, revert, cancel, approve, drill]
-  # patch: the annotations that cancel a run and answer an approval.
+  # patch: sets the annotations that cancel a run or answer an approval.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create, patch]
@@ -291,7 +291,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, apply, destroy, approve, override, cancel, interrupt, kill, lock, unlock, trigger]
-  # patch: the annotations by which people ask for something at a run.
+  # patch: to set the annotations that carry manual requests for a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, patch]
@@ -300,7 +300,7 @@ rules:
     verbs: [get]
   # end of kinds
 ---
-# For those who rehearse only: drills, and cleaning up after them.
+# For users who only run drills and clean up after them.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -318,13 +318,13 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
     verbs: [drill, cancel]
-  # patch: the annotations that cancel a run and answer an approval.
+  # patch: sets the annotations that cancel a run or answer an approval.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create, patch]
   # end of kinds
 ---
-# For those who only look ahead: plans of workspaces that others apply. They also need the verb "use" on the accounts.
+# For users who plan workspaces but do not apply them. They also need the verb "use" on the ServiceAccounts.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -342,7 +342,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, cancel]
-  # patch: the annotations by which people ask for something at a run.
+  # patch: to set the annotations that carry manual requests for a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, patch]
@@ -351,7 +351,7 @@ rules:
     verbs: [get]
   # end of kinds
 ---
-# For those who answer for what others apply: they approve, reject and override, and start nothing.
+# For reviewers, who approve, reject and override other users' runs but cannot start runs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -369,7 +369,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [approve, override]
-  # patch: the annotations that answer a run.
+  # patch: to set the annotations that approve or reject a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [patch]
@@ -389,23 +389,23 @@ metadata:
     app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: drover
 rules:
-  # Its uid tells this cluster from others.
+  # The UID of this namespace identifies the cluster.
   - apiGroups: ['']
     resources: [namespaces]
     resourceNames: [kube-system]
     verbs: [get]
   # kinds of worker, by `npm run generate`
-  # What plans may do: asked again before each action.
+  # Rechecks policies before each action.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [list]
-  # What a ping calls, and with which key.
+  # To read the endpoint and the key reference for a ping.
   - apiGroups: [iac.drover.dev]
     resources: [runtasks]
     verbs: [get]
   # end of kinds
 ---
-# Bound by RoleBindings only, so that it reaches the namespaces of plans and no others.
+# Bind it only with RoleBindings, so that it applies only to namespaces that hold plans.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -416,11 +416,11 @@ metadata:
     app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: drover
 rules:
-  # Snapshots of what runs execute.
+  # Run snapshots.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [get]
-  # The state of objects before an action changes them: what a revert restores.
+  # The state of objects before an action changes them, which a revert restores.
   - apiGroups: ['']
     resources: [secrets]
     verbs: [get, create, patch]
@@ -436,22 +436,22 @@ metadata:
     app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: drover
 rules:
-  # Its authorities, and with DROVER_WEBHOOK_REGISTER=true all of them.
+  # To update the CA bundle or, with DROVER_WEBHOOK_REGISTER=true, the whole webhook configurations.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingwebhookconfigurations, mutatingwebhookconfigurations]
     resourceNames: [drover]
     verbs: [get, patch]
-  # Whether a namespace is going away: then nothing in it is protected. And which have admission switched off: answers to
-  # approvals do not count there.
+  # To check whether a namespace is terminating, in which case its objects are not protected, and whether it has
+  # admission disabled, in which case approval responses in it are ignored.
   - apiGroups: ['']
     resources: [namespaces]
     verbs: [get, list, watch]
-  # Who may execute, revert, cancel, approve and drill which plan, and use which account.
+  # To check who may execute, revert, cancel, approve or drill a plan, and who may use a ServiceAccount.
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
 ---
-# It asks who somebody is and what they may do, and nothing else.
+# The server only authenticates and authorizes its callers.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -535,8 +535,8 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: drover-
 subjects:
   - { kind: ServiceAccount, name: drover-server, namespace: drover-system }
 ---
-# The keys by which bridge and worker vouch for what passes through Temporal: the first bridge makes them. And the words by
-# which this installation claims its cluster id.
+# The seal keys, which the bridge and the worker use to authenticate payloads that pass through Temporal, and this
+# installation's claim on its cluster ID. The first bridge to start creates the keys.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -562,13 +562,12 @@ rules:
     resources: [configmaps]
     resourceNames: [drover-claim]
     verbs: [get, update]
-  # By which bridges know of each other.
+  # Bridge replicas discover each other through Leases.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create, delete, list, patch]
 ---
-# The keys by which the worker tells what bridge and worker vouch for from what was forged, and the words by which this
-# installation claims its cluster id.
+# The seal keys, which the worker uses to reject forged payloads, and this installation's claim on its cluster ID.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -589,8 +588,8 @@ rules:
     resourceNames: [drover-claim]
     verbs: [get]
 ---
-# What the bridge may do beyond deploy/rbac/bridge.yaml when it serves admission: keep its certificates and tell the API
-# server about them.
+# Permissions that the bridge needs to serve the admission webhook, in addition to deploy/rbac/bridge.yaml: it manages
+# its certificates and publishes the CA bundle to the API server.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -767,7 +766,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
-        # Reads what is mounted from Secrets.
+        # Lets the process read mounted Secrets.
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:
@@ -801,7 +800,7 @@ spec:
             - { name: DROVER_HEALTH_PORT, value: '8081' }
             - { name: DROVER_WEBHOOK_HOST, value: 0.0.0.0 }
             - { name: DROVER_WEBHOOK_PORT, value: '9443' }
-            # The chart keeps the configurations, so that they go with it; the bridge fills authorities in.
+            # The chart owns the webhook configurations, so uninstalling removes them. The bridge injects the CA bundle.
             - { name: DROVER_WEBHOOK_REGISTER, value: 'false' }
             - { name: DROVER_WEBHOOK_CERTIFICATE_LIFE, value: 2160h }
           ports:
@@ -873,7 +872,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
-        # Reads what is mounted from Secrets.
+        # Lets the process read mounted Secrets.
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:
@@ -976,7 +975,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
-        # Reads what is mounted from Secrets.
+        # Lets the process read mounted Secrets.
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:

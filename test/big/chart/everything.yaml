@@ -18,7 +18,7 @@ spec:
     matchLabels: { app.kubernetes.io/name: drover }
   policyTypes: [Ingress, Egress]
   ingress:
-    # Probes come from the node, scrapes from wherever Prometheus is.
+    # Probes come from the node, and Prometheus may scrape from anywhere.
     - ports: [{ port: 8081 }]
   egress:
     - to:
@@ -30,7 +30,7 @@ spec:
               kubernetes.io/metadata.name: temporal
       ports: [{ port: 7233 }]
     - ports: [{ port: 4318 }]
-    # The API server is rarely a pod.
+    # The API server usually cannot be selected as a pod.
     - ports:
         - port: 443
         - port: 6443
@@ -81,7 +81,7 @@ spec:
       app.kubernetes.io/component: worker
   policyTypes: [Egress]
   egress:
-    # Beyond the cluster, but not where clouds hand out credentials.
+    # Destinations outside the cluster, except cloud metadata endpoints.
     - to:
         - ipBlock:
             cidr: 0.0.0.0/0
@@ -102,7 +102,7 @@ spec:
         - port: 8443
         - port: 465
         - port: 587
-    # Applications of the cluster.
+    # Applications in the cluster.
     - to:
         - namespaceSelector:
             matchExpressions:
@@ -116,7 +116,7 @@ spec:
 
 ---
 # Source: drover/templates/server.yaml
-# Jobs of any namespace, agents and people reach it, each with a token.
+# Jobs in any namespace, agents and users connect to the server, each with a token.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -187,7 +187,7 @@ metadata:
     team: resilience
 spec:
   minAvailable: 2
-  # Pods that are not ready do not keep a node from being drained.
+  # Unready pods must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -211,7 +211,7 @@ metadata:
     team: resilience
 spec:
   maxUnavailable: 1
-  # Pods that are not ready do not keep a node from being drained.
+  # Unready pods must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -235,7 +235,7 @@ metadata:
     team: resilience
 spec:
   maxUnavailable: 1
-  # Pods that are not ready do not keep a node from being drained.
+  # Unready pods must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -294,7 +294,7 @@ metadata:
     team: resilience
 ---
 # Source: drover/templates/server.yaml
-# Where the command line finds it.
+# The CLI discovers the server here.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -333,22 +333,22 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drworkflows/status, drplans/status, drplanexecutions/status]
     verbs: [patch]
-  # Labels on plans; labels, stamps and the finalizer on executions.
+  # Sets labels on plans, and labels, stamps and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans, drplanexecutions]
     verbs: [patch]
-  # Executions of nested plans, owned by the execution that they are part of.
+  # Creates executions for nested plans, owned by the parent execution.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create]
-  # Removes ended executions where historyLimit or ttlSecondsAfterFinished asks for it.
+  # Deletes finished executions according to historyLimit and ttlSecondsAfterFinished.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [delete]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions/finalizers]
     verbs: [update]
-  # What plans may do.
+  # Checks plans against policies.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [get, list, watch]
@@ -363,40 +363,40 @@ rules:
       - runtriggers/status
       - notificationtargets/status
     verbs: [patch]
-  # The finalizer.
+  # To add and remove the finalizer.
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns]
     verbs: [patch]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces/finalizers, terraformruns/finalizers]
     verbs: [update]
-  # Runs that follow others, look for drift or reconcile; ended ones beyond historyLimit.
+  # To create triggered, drift check and reconcile runs, and to delete finished runs beyond historyLimit.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, delete]
   # end of kinds
-  # Snapshots of what runs execute, in the plans' namespaces; those that no execution names are removed.
+  # Run snapshots in the plans' namespaces. The bridge deletes those that no execution references.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [get, list, create, patch, delete]
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create]
-  # Whether the controller that it takes over from still runs. Not needed with DROVER_PREVIOUS_CONTROLLER="".
+  # To check whether the previous controller is still running. Not needed with DROVER_PREVIOUS_CONTROLLER="".
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [get, list]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
-  # Its uid tells this cluster from others.
+  # The UID of this namespace identifies the cluster.
   - apiGroups: ['']
     resources: [namespaces]
     resourceNames: [kube-system]
     verbs: [get]
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
-# Only for the codec endpoint (--codec-port): who asks, and may they decode?
+# Only for the codec endpoint (--codec-port), to authenticate callers and check that they may decode.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -419,8 +419,8 @@ rules:
 
 ---
 # Source: drover/templates/generated/rbac-profiles.yaml
-# Only where profiles of the programs can be taken (DROVER_PROFILE_PORT, docs/operate/observability.md#profiles): lets bridge and
-# worker ask the API server whose token a caller has sent, and whether he may.
+# Needed only if profiling is enabled (DROVER_PROFILE_PORT, docs/operate/observability.md#profiles). Lets the bridge and
+# the worker authenticate and authorize callers through the API server.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -442,8 +442,8 @@ rules:
     verbs: [create]
 ---
 # Source: drover/templates/generated/rbac-profiles.yaml
-# For whoever looks for what takes time or memory; bind it by a ClusterRoleBinding. A heap snapshot is left out on purpose:
-# it holds all that the program has in memory, the keys of seals and Secrets of plans among them.
+# For users who investigate CPU or memory usage. Bind it with a ClusterRoleBinding. Heap snapshots are deliberately
+# excluded: they contain all process memory, including the seal keys and the Secrets that plans use.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -462,8 +462,8 @@ rules:
 
 ---
 # Source: drover/templates/generated/rbac-users.yaml
-# What people may do with plans. The first two add to the ClusterRoles view, edit and admin of Kubernetes, so that whoever
-# has those in a namespace has these too. Verbs beside those of the API are explained in docs/plans/permissions.md.
+# ClusterRoles for users. The first two are aggregated into the built-in view, edit and admin ClusterRoles, so users
+# with those roles in a namespace get these permissions too. docs/plans/permissions.md explains the custom verbs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -482,7 +482,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drworkflows, drplans, drplanexecutions]
     verbs: [get, list, watch]
-  # Of use to those who view the whole cluster. Nobody but administrators may write them.
+  # Useful only with cluster-wide view access. Only administrators may write policies.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [get, list, watch]
@@ -492,8 +492,8 @@ rules:
   # end of kinds
 ---
 # Source: drover/templates/generated/rbac-users.yaml
-# Everything but status, which is the bridge's alone. Those who have edit may impersonate the service accounts of their
-# namespace already, so they may also use them.
+# Everything except status, which only the bridge writes. Users with the edit role can already impersonate the
+# ServiceAccounts in their namespace, so they also get the verb "use" on them.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -522,7 +522,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, apply, destroy, approve, override, cancel, interrupt, kill, lock, unlock, trigger]
-  # States have secrets, as the Secrets of the namespace do.
+  # State contains secrets, like the Secrets in the namespace.
   - apiGroups: [iac.drover.dev]
     resources: [workspaces/state]
     verbs: [get, update]
@@ -530,14 +530,14 @@ rules:
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
-  # Pools of hosts that runs may be carried out on, by name; there are no objects of this kind.
+  # The host pools that runs may use, by name. This resource exists only for RBAC and has no objects.
   - apiGroups: [iac.drover.dev]
     resources: [agentpools]
     verbs: [use]
 ---
 # Source: drover/templates/generated/rbac-users.yaml
-# For the people on duty, by a RoleBinding in a namespace: they run plans and write none. They also need the verb "use" on
-# the service accounts that the plans act as, by name: see plan-namespace.yaml.
+# For on-call users, who can run plans but not edit them. Bind it with a RoleBinding. They also need the verb "use" on
+# each ServiceAccount that the plans act as; see plan-namespace.yaml.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -558,7 +558,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
     verbs: [execute, revert, cancel, approve, drill]
-  # patch: the annotations that cancel a run and answer an approval.
+  # patch: sets the annotations that cancel a run or answer an approval.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create, patch]
@@ -568,7 +568,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, apply, destroy, approve, override, cancel, interrupt, kill, lock, unlock, trigger]
-  # patch: the annotations by which people ask for something at a run.
+  # patch: to set the annotations that carry manual requests for a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, patch]
@@ -578,7 +578,7 @@ rules:
   # end of kinds
 ---
 # Source: drover/templates/generated/rbac-users.yaml
-# For those who rehearse only: drills, and cleaning up after them.
+# For users who only run drills and clean up after them.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -599,14 +599,14 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
     verbs: [drill, cancel]
-  # patch: the annotations that cancel a run and answer an approval.
+  # patch: sets the annotations that cancel a run or answer an approval.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create, patch]
   # end of kinds
 ---
 # Source: drover/templates/generated/rbac-users.yaml
-# For those who only look ahead: plans of workspaces that others apply. They also need the verb "use" on the accounts.
+# For users who plan workspaces but do not apply them. They also need the verb "use" on the ServiceAccounts.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -627,7 +627,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, cancel]
-  # patch: the annotations by which people ask for something at a run.
+  # patch: to set the annotations that carry manual requests for a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, patch]
@@ -637,7 +637,7 @@ rules:
   # end of kinds
 ---
 # Source: drover/templates/generated/rbac-users.yaml
-# For those who answer for what others apply: they approve, reject and override, and start nothing.
+# For reviewers, who approve, reject and override other users' runs but cannot start runs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -658,7 +658,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [approve, override]
-  # patch: the annotations that answer a run.
+  # patch: to set the annotations that approve or reject a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [patch]
@@ -682,25 +682,25 @@ metadata:
     app.kubernetes.io/part-of: drover
     team: resilience
 rules:
-  # Its uid tells this cluster from others.
+  # The UID of this namespace identifies the cluster.
   - apiGroups: ['']
     resources: [namespaces]
     resourceNames: [kube-system]
     verbs: [get]
   # kinds of worker, by `npm run generate`
-  # What plans may do: asked again before each action.
+  # Rechecks policies before each action.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [list]
-  # What a ping calls, and with which key.
+  # To read the endpoint and the key reference for a ping.
   - apiGroups: [iac.drover.dev]
     resources: [runtasks]
     verbs: [get]
   # end of kinds
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
-# How Clusternet's proxy is called, to see in member clusters what waitReady waits for. Leave these two out where
-# Clusternet is not installed: see docs/plans/clusternet.md.
+# For calling Clusternet's proxy, so that waitReady can check readiness in member clusters. Omit these two rules if
+# Clusternet is not installed; see docs/plans/clusternet.md.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -723,7 +723,7 @@ rules:
     verbs: [impersonate]
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
-# Bound by RoleBindings only, so that it reaches the namespaces of plans and no others.
+# Bind it only with RoleBindings, so that it applies only to namespaces that hold plans.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -737,11 +737,11 @@ metadata:
     app.kubernetes.io/part-of: drover
     team: resilience
 rules:
-  # Snapshots of what runs execute.
+  # Run snapshots.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [get]
-  # The state of objects before an action changes them: what a revert restores.
+  # The state of objects before an action changes them, which a revert restores.
   - apiGroups: ['']
     resources: [secrets]
     verbs: [get, create, patch]
@@ -761,23 +761,23 @@ metadata:
     app.kubernetes.io/part-of: drover
     team: resilience
 rules:
-  # Its authorities, and with DROVER_WEBHOOK_REGISTER=true all of them.
+  # To update the CA bundle or, with DROVER_WEBHOOK_REGISTER=true, the whole webhook configurations.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingwebhookconfigurations, mutatingwebhookconfigurations]
     resourceNames: [drover]
     verbs: [get, patch]
-  # Whether a namespace is going away: then nothing in it is protected. And which have admission switched off: answers to
-  # approvals do not count there.
+  # To check whether a namespace is terminating, in which case its objects are not protected, and whether it has
+  # admission disabled, in which case approval responses in it are ignored.
   - apiGroups: ['']
     resources: [namespaces]
     verbs: [get, list, watch]
-  # Who may execute, revert, cancel, approve and drill which plan, and use which account.
+  # To check who may execute, revert, cancel, approve or drill a plan, and who may use a ServiceAccount.
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
 ---
 # Source: drover/templates/server.yaml
-# It asks who somebody is and what they may do, and nothing else.
+# The server only authenticates and authorizes its callers.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -951,8 +951,8 @@ subjects:
   - { kind: ServiceAccount, name: drover-server, namespace: drover-system }
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
-# The keys by which bridge and worker vouch for what passes through Temporal: the first bridge makes them. And the words by
-# which this installation claims its cluster id.
+# The seal keys, which the bridge and the worker use to authenticate payloads that pass through Temporal, and this
+# installation's claim on its cluster ID. The first bridge to start creates the keys.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -981,14 +981,13 @@ rules:
     resources: [configmaps]
     resourceNames: [drover-claim]
     verbs: [get, update]
-  # By which bridges know of each other.
+  # Bridge replicas discover each other through Leases.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create, delete, list, patch]
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
-# The keys by which the worker tells what bridge and worker vouch for from what was forged, and the words by which this
-# installation claims its cluster id.
+# The seal keys, which the worker uses to reject forged payloads, and this installation's claim on its cluster ID.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -1013,8 +1012,8 @@ rules:
     verbs: [get]
 ---
 # Source: drover/templates/generated/webhook-rbac.yaml
-# What the bridge may do beyond deploy/rbac/bridge.yaml when it serves admission: keep its certificates and tell the API
-# server about them.
+# Permissions that the bridge needs to serve the admission webhook, in addition to deploy/rbac/bridge.yaml: it manages
+# its certificates and publishes the CA bundle to the API server.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -1038,7 +1037,7 @@ rules:
     verbs: [get, update]
 ---
 # Source: drover/templates/plan-namespaces.yaml
-# It acts as these accounts and no others.
+# The worker may impersonate only these ServiceAccounts.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -1083,7 +1082,7 @@ rules:
     verbs: [use]
 ---
 # Source: drover/templates/plan-namespaces.yaml
-# It acts as these accounts and no others.
+# The worker may impersonate only these ServiceAccounts.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -1192,7 +1191,7 @@ subjects:
     namespace: drover-system
 ---
 # Source: drover/templates/plan-namespaces.yaml
-# The worker reads the runs' snapshots here and keeps the state before actions.
+# The worker reads run snapshots here, and stores the state of objects before actions change them.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
@@ -1237,13 +1236,13 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
-  # Looks up, before a run starts, the values of parameters with valueFrom.
+  # The bridge resolves valueFrom parameters before a run starts.
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
 ---
 # Source: drover/templates/plan-namespaces.yaml
-# Who may run plans here, as these accounts.
+# The subjects that may run plans in this namespace as these ServiceAccounts.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
@@ -1298,7 +1297,7 @@ subjects:
     namespace: ci
 ---
 # Source: drover/templates/plan-namespaces.yaml
-# The worker reads the runs' snapshots here and keeps the state before actions.
+# The worker reads run snapshots here, and stores the state of objects before actions change them.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
@@ -1365,7 +1364,7 @@ subjects:
   - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: 'system:authenticated' }
 ---
 # Source: drover/templates/bridge.yaml
-# How people's browsers reach the codec endpoint. Put TLS before it: an Ingress or a Gateway.
+# Exposes the codec endpoint to users' browsers. Terminate TLS in front of it with an Ingress or a Gateway.
 apiVersion: v1
 kind: Service
 metadata:
@@ -1477,7 +1476,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
-        # Reads what is mounted from Secrets.
+        # Lets the process read mounted Secrets.
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:
@@ -1543,7 +1542,7 @@ spec:
             - { name: DROVER_HEALTH_PORT, value: '8081' }
             - { name: DROVER_WEBHOOK_HOST, value: 0.0.0.0 }
             - { name: DROVER_WEBHOOK_PORT, value: '9443' }
-            # The chart keeps the configurations, so that they go with it; the bridge fills authorities in.
+            # The chart owns the webhook configurations, so uninstalling removes them. The bridge injects the CA bundle.
             - { name: DROVER_WEBHOOK_REGISTER, value: 'false' }
             - { name: DROVER_WEBHOOK_CERT, value: /etc/drover/webhook/tls.crt }
             - { name: DROVER_WEBHOOK_KEY, value: /etc/drover/webhook/tls.key }
@@ -1666,7 +1665,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
-        # Reads what is mounted from Secrets.
+        # Lets the process read mounted Secrets.
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:
@@ -1794,7 +1793,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
-        # Reads what is mounted from Secrets.
+        # Lets the process read mounted Secrets.
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
       containers:
@@ -2366,7 +2365,7 @@ spec:
 
 ---
 # Source: drover/templates/webhook.yaml
-# An authority of its own, which outlives many certificates: all bridges are trusted while they take a new one over.
+# A dedicated CA that outlives many serving certificates, so that every bridge stays trusted during a rotation.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
@@ -2443,49 +2442,50 @@ spec:
     rules:
     - alert: DroverNoBridge
       annotations:
-        description: Nothing is started, cancelled or shown in status. Runs that go
-          on are not disturbed.
+        description: Executions cannot start or be canceled, and status is not updated.
+          Active runs are not affected.
         runbook_url: docs/operate/runbooks.md#drovernobridge
-        summary: No bridge of Drover is ready
+        summary: No Drover bridge is ready
       expr: absent(drover_ready{program="bridge"} == 1)
       for: 2m
       labels:
         severity: critical
     - alert: DroverNoWorker
       annotations:
-        description: All runs stand still, and go on where they were when a worker is
-          back.
+        description: All runs are stalled. They resume where they stopped when a worker
+          is available.
         runbook_url: docs/operate/runbooks.md#drovernoworker
-        summary: No worker of Drover is ready
+        summary: No Drover worker is ready
       expr: absent(drover_ready{program="worker"} == 1)
       for: 2m
       labels:
         severity: critical
     - alert: DroverNotReady
       annotations:
-        description: '{{ $labels.instance }} runs and says on /readyz what it lacks.
-          The others do its work.'
+        description: '{{ $labels.instance }} is running but not ready, and /readyz reports
+          why. Other replicas take over its work.'
         runbook_url: docs/operate/runbooks.md#drovernotready
-        summary: A {{ $labels.program }} of Drover is not ready
+        summary: A Drover {{ $labels.program }} is not ready
       expr: drover_ready == 0
       for: 10m
       labels:
         severity: warning
     - alert: DroverTemporalUnreachable
       annotations:
-        description: Nothing starts, and cancels do not arrive. Runs go on once Temporal
-          answers again.
+        description: Executions cannot start, and cancellations are not delivered. Runs
+          resume when Temporal is reachable again.
         runbook_url: docs/operate/runbooks.md#drovertemporalunreachable
-        summary: No bridge of Drover reaches Temporal
+        summary: No Drover bridge can reach Temporal
       expr: max(drover_bridge_temporal_reachable) == 0
       for: 2m
       labels:
         severity: critical
     - alert: DroverPollsFail
       annotations:
-        description: '{{ $value | humanizePercentage }} of their polls of Temporal fail.'
+        description: '{{ $value | humanizePercentage }} of their poll requests to Temporal
+          are failing.'
         runbook_url: docs/operate/runbooks.md#droverpollsfail
-        summary: Workers of Drover cannot fetch their tasks
+        summary: Drover workers cannot poll for tasks
       expr: |-
         sum(rate(temporal_long_request_failure_total[5m]))
           / sum(rate(temporal_long_request_total[5m])) > 0.5
@@ -2494,21 +2494,20 @@ spec:
         severity: warning
     - alert: DroverRunsWithoutWorker
       annotations:
-        description: Workers may be ready and still be of another build than a pinned
-          run, or in another Temporal namespace.
+        description: Workers may be ready but run a different build than a pinned run
+          needs, or use a different Temporal namespace.
         runbook_url: docs/operate/runbooks.md#droverrunswithoutworker
-        summary: No worker takes the tasks of {{ $value }} runs of Drover
+        summary: No worker is picking up the tasks of {{ $value }} Drover runs
       expr: max(drover_bridge_runs_stalled{reason="NoWorker"}) > 0
       for: 2m
       labels:
         severity: critical
     - alert: DroverRunsStalled
       annotations:
-        description: They do not wait for a person. Condition Progressing of each says
-          what is wrong.
+        description: They are not waiting for a user. The Progressing condition of each
+          execution reports the cause.
         runbook_url: docs/operate/runbooks.md#droverrunsstalled
-        summary: '{{ $value }} executions of Drover cannot go on: {{ $labels.reason
-          }}'
+        summary: '{{ $value }} Drover executions are stalled: {{ $labels.reason }}'
       expr: |-
         max by (reason) (
           drover_bridge_runs_stalled{reason!~"NoWorker|WaitingForTurn|Starting|Settling|PlanNotObserved"}
@@ -2518,10 +2517,10 @@ spec:
         severity: critical
     - alert: DroverWorkflowCodeFails
       annotations:
-        description: '{{ $labels.failure_reason }}: the code does not fit runs that
-          have begun, or has a fault. These runs stand still.'
+        description: '{{ $labels.failure_reason }}: the workflow code is incompatible
+          with active runs or has a bug. These runs are stalled.'
         runbook_url: docs/operate/runbooks.md#droverworkflowcodefails
-        summary: Code of {{ $labels.workflow_type }} fails in the workers of Drover
+        summary: Workflow {{ $labels.workflow_type }} is failing in Drover workers
       expr: sum by (workflow_type, failure_reason) (increase(temporal_workflow_task_execution_failed_total[10m]))
         > 2
       for: 5m
@@ -2529,11 +2528,10 @@ spec:
         severity: critical
     - alert: DroverStatusLate
       annotations:
-        description: What is shown is true and old. Runs wait with their end until it
-          is written.
+        description: Status is correct but out of date. A run does not finish until
+          its status is written.
         runbook_url: docs/operate/runbooks.md#droverstatuslate
-        summary: Status shows what runs of Drover do with {{ $value | humanizeDuration
-          }} delay
+        summary: The status of Drover runs lags by {{ $value | humanizeDuration }}
       expr: histogram_quantile(0.99, sum by (le) (rate(drover_bridge_mirror_lag_seconds_bucket[10m])))
         > 30
       for: 10m
@@ -2541,30 +2539,29 @@ spec:
         severity: warning
     - alert: DroverStartsWait
       annotations:
-        description: More is begun than workers take up. Each starts by itself, or ends
-          with StartDeadlineExceeded.
+        description: Executions are created faster than workers pick them up. Each starts
+          automatically or fails with StartDeadlineExceeded.
         runbook_url: docs/operate/runbooks.md#droverstartswait
-        summary: '{{ $value }} executions of Drover wait for their turn'
+        summary: '{{ $value }} Drover executions are waiting to start'
       expr: max(drover_bridge_starts_waiting) > 0
       for: 15m
       labels:
         severity: warning
     - alert: DroverQueueFull
       annotations:
-        description: '{{ $value }} objects at least have waited for ten minutes to be
-          looked at.'
+        description: The work queue has held at least {{ $value }} objects for ten minutes.
         runbook_url: docs/operate/runbooks.md#droverqueuefull
-        summary: A bridge of Drover does not keep up with {{ $labels.kind }}
+        summary: A Drover bridge is falling behind on {{ $labels.kind }}
       expr: max by (kind) (min_over_time(drover_bridge_queue_depth[10m])) > 100
       for: 5m
       labels:
         severity: warning
     - alert: DroverWorkersFull
       annotations:
-        description: Actions of queue {{ $labels.task_queue }} wait until others have
-          ended.
+        description: Actions on task queue {{ $labels.task_queue }} wait until other
+          actions finish.
         runbook_url: docs/operate/runbooks.md#droverworkersfull
-        summary: All slots of the workers of Drover are taken
+        summary: All activity slots of the Drover workers are in use
       expr: sum by (task_queue) (temporal_worker_task_slots_available{worker_type="ActivityWorker"})
         == 0
       for: 10m
@@ -2572,29 +2569,30 @@ spec:
         severity: warning
     - alert: DroverLockHeldLong
       annotations:
-        description: '{{ $labels.instance }} is busy with one object for {{ $value |
-          humanizeDuration }}, and what concerns it waits.'
+        description: '{{ $labels.instance }} has held the lock on one object for {{
+          $value | humanizeDuration }}, which blocks other work on that object.'
         runbook_url: docs/operate/runbooks.md#droverlockheldlong
-        summary: A bridge of Drover is stuck with an object
+        summary: A Drover bridge is stuck on an object
       expr: max by (instance) (drover_bridge_lock_longest_held_seconds) > 120
       for: 5m
       labels:
         severity: warning
     - alert: DroverPlanHeldByNobody
       annotations:
-        description: No execution of these plans can start. The bridge usually frees
+        description: No execution of these plans can start. The bridge normally releases
           them within seconds.
         runbook_url: docs/operate/runbooks.md#droverplanheldbynobody
-        summary: '{{ $value }} plans are held by executions that are over'
+        summary: '{{ $value }} plans are locked by finished executions'
       expr: max(drover_bridge_plans_held{by="nobody"}) > 0
       for: 15m
       labels:
         severity: critical
     - alert: DroverAdmissionFails
       annotations:
-        description: The API server refuses what was asked, a new execution too.
+        description: The API server rejects the affected requests, including new executions.
         runbook_url: docs/operate/runbooks.md#droveradmissionfails
-        summary: 'Admission of Drover gives no response: {{ $labels.reason }}'
+        summary: 'The Drover admission webhook is failing to respond: {{ $labels.reason
+          }}'
       expr: sum by (reason) (rate(drover_bridge_admission_failures_total{reason!="invalid"}[5m]))
         > 0
       for: 5m
@@ -2602,9 +2600,9 @@ spec:
         severity: critical
     - alert: DroverAdmissionSlow
       annotations:
-        description: The API server gives up after five seconds, and refuses.
+        description: The API server times out after five seconds and rejects the request.
         runbook_url: docs/operate/runbooks.md#droveradmissionslow
-        summary: Admission reviews of Drover take {{ $value | humanizeDuration }}
+        summary: Drover admission reviews take {{ $value | humanizeDuration }}
       expr: histogram_quantile(0.99, sum by (le) (rate(drover_bridge_admission_seconds_bucket[5m])))
         > 2
       for: 10m
@@ -2613,10 +2611,10 @@ spec:
     - alert: DroverCertificateExpires
       annotations:
         description: '{{ $labels.instance }} serves a certificate with {{ $value | humanizePercentage
-          }} of its life left. When it is over, the API server refuses every change
-          of plans and executions.'
+          }} of its lifetime left. After it expires, the API server rejects all changes
+          to plans and executions.'
         runbook_url: docs/operate/runbooks.md#drovercertificateexpires
-        summary: The certificate of Drover's admission runs out and is not renewed
+        summary: The Drover webhook certificate is expiring and has not been renewed
       expr: |-
         min by (instance) (
           ((drover_bridge_webhook_certificate_expiry_timestamp_seconds > 0) - time())
@@ -2627,20 +2625,20 @@ spec:
         severity: critical
     - alert: DroverSealKeysMissing
       annotations:
-        description: '{{ $labels.instance }} cannot tell genuine tasks from forged ones,
-          and does nothing.'
+        description: '{{ $labels.instance }} cannot verify that tasks are authentic,
+          so it does no work.'
         runbook_url: docs/operate/runbooks.md#droversealkeysmissing
-        summary: A {{ $labels.program }} of Drover has no keys of seals
+        summary: A Drover {{ $labels.program }} has no seal keys
       expr: min by (program, instance) (drover_seal_keys) == 0
       for: 2m
       labels:
         severity: critical
     - alert: DroverSealKeysUnread
       annotations:
-        description: '{{ $labels.instance }} goes on with those of {{ $value | humanizeDuration
-          }} ago; a new key will be unknown to it.'
+        description: '{{ $labels.instance }} is using keys that it read {{ $value |
+          humanizeDuration }} ago and will not recognize a new key.'
         runbook_url: docs/operate/runbooks.md#droversealkeysunread
-        summary: A {{ $labels.program }} of Drover cannot read the keys of seals again
+        summary: A Drover {{ $labels.program }} cannot reload the seal keys
       expr: time() - min by (program, instance) (drover_seal_last_read_timestamp_seconds)
         > 300
       for: 5m
@@ -2648,10 +2646,10 @@ spec:
         severity: warning
     - alert: DroverApiThrottled
       annotations:
-        description: It answers {{ $value | humanize }} requests a second with 429;
-          they are made again later.
+        description: It rejects {{ $value | humanize }} requests per second with HTTP
+          429. They are retried later.
         runbook_url: docs/operate/runbooks.md#droverapithrottled
-        summary: The API server slows the {{ $labels.program }} of Drover down
+        summary: The API server is throttling the Drover {{ $labels.program }}
       expr: sum by (program) (rate(drover_api_requests_total{code="429"}[5m])) > 0.1
       for: 10m
       labels:
@@ -2659,9 +2657,9 @@ spec:
     - alert: DroverApiFails
       annotations:
         description: '{{ $value | humanizePercentage }} of its requests get an error
-          or no answer.'
+          or no response.'
         runbook_url: docs/operate/runbooks.md#droverapifails
-        summary: The API server fails the {{ $labels.program }} of Drover
+        summary: API server requests from the Drover {{ $labels.program }} are failing
       expr: |-
         sum by (program) (rate(drover_api_requests_total{code=~"5..|unreachable"}[5m]))
           / sum by (program) (rate(drover_api_requests_total[5m])) > 0.1
@@ -2670,11 +2668,11 @@ spec:
         severity: warning
     - alert: DroverCacheStale
       annotations:
-        description: '{{ $labels.instance }} has got no event for {{ $value | humanizeDuration
-          }}, though a quiet API server sends one a minute. What it decides may be out
-          of date.'
+        description: '{{ $labels.instance }} has received no event for {{ $value | humanizeDuration
+          }}, although even an idle API server sends one per minute. Its cache may be
+          stale.'
         runbook_url: docs/operate/runbooks.md#drovercachestale
-        summary: A bridge of Drover hears nothing of {{ $labels.kind }}
+        summary: A Drover bridge is receiving no watch events for {{ $labels.kind }}
       expr: time() - min by (kind, instance) (drover_bridge_cache_last_event_timestamp_seconds)
         > 600
       for: 5m
@@ -2682,10 +2680,10 @@ spec:
         severity: warning
     - alert: DroverRetentionBehind
       annotations:
-        description: More end than are removed, or removing fails. They take memory
-          of the bridge and of the API server.
+        description: Executions finish faster than they are deleted, or deletion is
+          failing. They use memory in the bridge and the API server.
         runbook_url: docs/operate/runbooks.md#droverretentionbehind
-        summary: Drover does not keep up with removing ended executions
+        summary: Drover is falling behind on deleting finished executions
       expr: |-
         max(drover_bridge_retention_due) > 1000
           or time() - (max(drover_bridge_retention_last_pass_timestamp_seconds) > 0) > 7200
@@ -2695,9 +2693,10 @@ spec:
     - alert: DroverMemoryNearLimit
       annotations:
         description: '{{ $labels.instance }} uses {{ $value | humanizePercentage }}
-          of its limit. It is killed beyond it and started again; nothing is lost.'
+          of its limit. Above the limit it is OOM-killed and restarted, without data
+          loss.'
         runbook_url: docs/operate/runbooks.md#drovermemorynearlimit
-        summary: A {{ $labels.program }} of Drover is about to run out of memory
+        summary: A Drover {{ $labels.program }} is close to its memory limit
       expr: process_resident_memory_bytes / on (job, instance) group_right () drover_memory_limit_bytes
         > 0.9
       for: 10m

@@ -17,7 +17,7 @@ spec:
     matchLabels: { app.kubernetes.io/name: drover }
   policyTypes: [Ingress, Egress]
   ingress:
-    # Probes come from the node, scrapes from wherever Prometheus is.
+    # Probes come from the node, and Prometheus may scrape from anywhere.
     - ports: [{ port: 8081 }]
   egress:
     - to:
@@ -33,7 +33,7 @@ spec:
         - namespaceSelector:
             matchLabels:
               kubernetes.io/metadata.name: observability
-    # The API server is rarely a pod.
+    # The API server usually cannot be selected as a pod.
     - ports:
         - port: 6443
       to:
@@ -83,7 +83,7 @@ spec:
       app.kubernetes.io/component: worker
   policyTypes: [Egress]
   egress:
-    # Beyond the cluster, but not where clouds hand out credentials.
+    # Destinations outside the cluster, except cloud metadata endpoints.
     - to:
         - ipBlock:
             cidr: 0.0.0.0/0
@@ -102,7 +102,7 @@ spec:
         - port: 8443
         - port: 465
         - port: 587
-    # Applications of the cluster.
+    # Applications in the cluster.
     - to:
         - namespaceSelector:
             matchExpressions:
@@ -116,7 +116,7 @@ spec:
 
 ---
 # Source: drover/templates/server.yaml
-# Jobs of any namespace, agents and people reach it, each with a token.
+# Jobs in any namespace, agents and users connect to the server, each with a token.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -182,7 +182,7 @@ metadata:
     app.kubernetes.io/component: server
 spec:
   maxUnavailable: 1
-  # Pods that are not ready do not keep a node from being drained.
+  # Unready pods must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -205,7 +205,7 @@ metadata:
     app.kubernetes.io/component: worker
 spec:
   maxUnavailable: 25%
-  # Pods that are not ready do not keep a node from being drained.
+  # Unready pods must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -259,7 +259,7 @@ metadata:
     app.kubernetes.io/component: worker
 ---
 # Source: drover/templates/server.yaml
-# Where the command line finds it.
+# The CLI discovers the server here.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -296,22 +296,22 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drworkflows/status, drplans/status, drplanexecutions/status]
     verbs: [patch]
-  # Labels on plans; labels, stamps and the finalizer on executions.
+  # Sets labels on plans, and labels, stamps and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans, drplanexecutions]
     verbs: [patch]
-  # Executions of nested plans, owned by the execution that they are part of.
+  # Creates executions for nested plans, owned by the parent execution.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create]
-  # Removes ended executions where historyLimit or ttlSecondsAfterFinished asks for it.
+  # Deletes finished executions according to historyLimit and ttlSecondsAfterFinished.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [delete]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions/finalizers]
     verbs: [update]
-  # What plans may do.
+  # Checks plans against policies.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [get, list, watch]
@@ -326,33 +326,33 @@ rules:
       - runtriggers/status
       - notificationtargets/status
     verbs: [patch]
-  # The finalizer.
+  # To add and remove the finalizer.
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns]
     verbs: [patch]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces/finalizers, terraformruns/finalizers]
     verbs: [update]
-  # Runs that follow others, look for drift or reconcile; ended ones beyond historyLimit.
+  # To create triggered, drift check and reconcile runs, and to delete finished runs beyond historyLimit.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, delete]
   # end of kinds
-  # Snapshots of what runs execute, in the plans' namespaces; those that no execution names are removed.
+  # Run snapshots in the plans' namespaces. The bridge deletes those that no execution references.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [get, list, create, patch, delete]
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create]
-  # Whether the controller that it takes over from still runs. Not needed with DROVER_PREVIOUS_CONTROLLER="".
+  # To check whether the previous controller is still running. Not needed with DROVER_PREVIOUS_CONTROLLER="".
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [get, list]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
-  # Its uid tells this cluster from others.
+  # The UID of this namespace identifies the cluster.
   - apiGroups: ['']
     resources: [namespaces]
     resourceNames: [kube-system]
@@ -371,24 +371,24 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
-  # Its uid tells this cluster from others.
+  # The UID of this namespace identifies the cluster.
   - apiGroups: ['']
     resources: [namespaces]
     resourceNames: [kube-system]
     verbs: [get]
   # kinds of worker, by `npm run generate`
-  # What plans may do: asked again before each action.
+  # Rechecks policies before each action.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [list]
-  # What a ping calls, and with which key.
+  # To read the endpoint and the key reference for a ping.
   - apiGroups: [iac.drover.dev]
     resources: [runtasks]
     verbs: [get]
   # end of kinds
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
-# Bound by RoleBindings only, so that it reaches the namespaces of plans and no others.
+# Bind it only with RoleBindings, so that it applies only to namespaces that hold plans.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -401,11 +401,11 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
-  # Snapshots of what runs execute.
+  # Run snapshots.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [get]
-  # The state of objects before an action changes them: what a revert restores.
+  # The state of objects before an action changes them, which a revert restores.
   - apiGroups: ['']
     resources: [secrets]
     verbs: [get, create, patch]
@@ -424,23 +424,23 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
-  # Its authorities, and with DROVER_WEBHOOK_REGISTER=true all of them.
+  # To update the CA bundle or, with DROVER_WEBHOOK_REGISTER=true, the whole webhook configurations.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingwebhookconfigurations, mutatingwebhookconfigurations]
     resourceNames: [drover]
     verbs: [get, patch]
-  # Whether a namespace is going away: then nothing in it is protected. And which have admission switched off: answers to
-  # approvals do not count there.
+  # To check whether a namespace is terminating, in which case its objects are not protected, and whether it has
+  # admission disabled, in which case approval responses in it are ignored.
   - apiGroups: ['']
     resources: [namespaces]
     verbs: [get, list, watch]
-  # Who may execute, revert, cancel, approve and drill which plan, and use which account.
+  # To check who may execute, revert, cancel, approve or drill a plan, and who may use a ServiceAccount.
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
 ---
 # Source: drover/templates/server.yaml
-# It asks who somebody is and what they may do, and nothing else.
+# The server only authenticates and authorizes its callers.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -539,8 +539,8 @@ subjects:
   - { kind: ServiceAccount, name: drover-server, namespace: drover-system }
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
-# The keys by which bridge and worker vouch for what passes through Temporal: the first bridge makes them. And the words by
-# which this installation claims its cluster id.
+# The seal keys, which the bridge and the worker use to authenticate payloads that pass through Temporal, and this
+# installation's claim on its cluster ID. The first bridge to start creates the keys.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -568,14 +568,13 @@ rules:
     resources: [configmaps]
     resourceNames: [drover-claim]
     verbs: [get, update]
-  # By which bridges know of each other.
+  # Bridge replicas discover each other through Leases.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create, delete, list, patch]
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
-# The keys by which the worker tells what bridge and worker vouch for from what was forged, and the words by which this
-# installation claims its cluster id.
+# The seal keys, which the worker uses to reject forged payloads, and this installation's claim on its cluster ID.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -599,8 +598,8 @@ rules:
     verbs: [get]
 ---
 # Source: drover/templates/generated/webhook-rbac.yaml
-# What the bridge may do beyond deploy/rbac/bridge.yaml when it serves admission: keep its certificates and tell the API
-# server about them.
+# Permissions that the bridge needs to serve the admission webhook, in addition to deploy/rbac/bridge.yaml: it manages
+# its certificates and publishes the CA bundle to the API server.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -873,7 +872,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
-        # Reads what is mounted from Secrets.
+        # Lets the process read mounted Secrets.
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:
@@ -913,7 +912,7 @@ spec:
             - { name: DROVER_HEALTH_PORT, value: '8081' }
             - { name: DROVER_WEBHOOK_HOST, value: 0.0.0.0 }
             - { name: DROVER_WEBHOOK_PORT, value: '9443' }
-            # The chart keeps the configurations, so that they go with it; the bridge fills authorities in.
+            # The chart owns the webhook configurations, so uninstalling removes them. The bridge injects the CA bundle.
             - { name: DROVER_WEBHOOK_REGISTER, value: 'false' }
             - { name: DROVER_WEBHOOK_CERT, value: /etc/drover/webhook/tls.crt }
             - { name: DROVER_WEBHOOK_KEY, value: /etc/drover/webhook/tls.key }
@@ -1001,7 +1000,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
-        # Reads what is mounted from Secrets.
+        # Lets the process read mounted Secrets.
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:
@@ -1118,7 +1117,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         runAsGroup: 1000
-        # Reads what is mounted from Secrets.
+        # Lets the process read mounted Secrets.
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:

@@ -82,7 +82,7 @@ describe('waiting for the pods of a stopped Job', () => {
   });
 
   it('gives up when the wait after the grace period expires, and lists the pods and nodes [S3.27]', async () => {
-    const { end, polls: polls } = await wait([[pod('a', 'Running', 11)]], { waitMs: 10_000 });
+    const { end, polls } = await wait([[pod('a', 'Running', 11)]], { waitMs: 10_000 });
     expect(polls).toBe(1);
     expect(end).toMatchObject({
       kind: 'unconfirmed',

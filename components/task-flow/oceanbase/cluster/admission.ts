@@ -43,7 +43,7 @@ export function defaults(spec: Spec): Spec {
   };
 }
 
-export function validateCluster(spec: Spec, metadata: Metadata): Violation[] {
+export function validate(spec: Spec, metadata: Metadata): Violation[] {
   const { topology, observer, parameters = [] } = spec;
   const servers = topology.reduce((sum, { replica }) => sum + replica, 0);
   const classes = new Set(VOLUMES.map((volume) => observer.storage[volume].storageClass));
